@@ -2,8 +2,17 @@
 //!
 //! Serde would turn a set into a list, which symmetry cannot sort again after it has renamed the nodes in it.
 
+use std::hash::{Hash, Hasher};
+
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
+}
+
+/// Hashes a field that an earlier release lacks. Its checkpoints have the hashes, so the default must add nothing.
+pub(crate) fn hash_unless_default<T: Default + PartialEq + Hash>(field: &T, state: &mut impl Hasher) {
+    if !is_default(field) {
+        field.hash(state);
+    }
 }
 
 /// Implements `Plain` for structs and enums, as tuples. Without the feature `python` it does nothing.

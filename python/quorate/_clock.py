@@ -40,9 +40,9 @@ def deadline_commands() -> set[str]:
 
 def exact_tick_ms(tick_ms: int) -> int:
     """The longest divisor of a tick with which the clock shows every value that it can."""
-    if _reads("now_ms") or deadline_commands():
+    if _reads("now_ms") or _reads("clock_timestamp_ms") or deadline_commands():
         return 1
-    return gcd(tick_ms, 1000) if _reads("now") else tick_ms
+    return gcd(tick_ms, 1000) if _reads("now") or _reads("clock_timestamp") else tick_ms
 
 
 def finer_ticks_ms(tick_ms: int) -> list[int]:

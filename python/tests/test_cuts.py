@@ -129,3 +129,4 @@ class Cuts(Case):
         self.copy("examples/sql_lease.py")
         self.assertNotIn(HORIZON, self.quorate("check sql_lease.py", HOLDS))
         self.quorate("check sql_lease.py --deviation test-then-write", VIOLATED, "a former owner has written")
+        self.quorate("check sql_lease.py --deviation trust-the-clock", VIOLATED, "no-write-after-end is violated")

@@ -37,18 +37,17 @@ class LockOrder(Case):
         for body, rows in [(ADD, 2), ('await tx.delete("t", where={"n": 0})', 3), ('await tx.update("t", n=1)', 20)]:
             self.clients(body)
             self.quorate(
-                f"check model.py -p rows={rows}", 1, "no-victim is violated", "the write of client1 asks for row"
+                f"check model.py -p rows={rows}", 1, "no-victim is violated", "the statement of client1 asks for row"
             )
         self.quorate("check model.py -p rows=1", 0)
 
     def test_rows_that_are_selected_first_cannot(self):
-        self.clients(f'await tx.select("t", for_update=True)\n{ADD}')
-        self.assertNotIn("kinder", self.quorate("check model.py -p rows=5", 0))
+        self.clients(f'await tx.select("t", for_update=True, order_by="id")\n{ADD}')
+        self.quorate("check model.py -p rows=5", 0)
 
-    def test_more_than_three_rows_have_a_warning(self):
+    def test_writes_that_never_meet_need_no_bound(self):
         self.clients(f"await tx.advisory_lock(1)\n{ADD}")
-        self.assertNotIn("kinder", self.quorate("check model.py -p rows=3", 0))
-        self.quorate("check model.py -p rows=4", 3, "more than three rows")
+        self.quorate("check model.py -p rows=6", 0)
 
     @long
     def test_a_write_stays_atomic_and_ends_under_faults(self):
@@ -76,7 +75,7 @@ class LockOrder(Case):
             @eventually
             def ends(): return all(it.count == 3 for it in clients)
         """)
-        self.assertNotIn("never ran", self.quorate("check model.py", 3, "a deadlock fails"))
+        self.assertNotIn("never ran", self.quorate("check model.py", 0))
 
     def test_endless_writes_beside_a_statement_that_waits_have_finitely_many_states(self):
         self.model("""

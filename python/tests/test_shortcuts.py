@@ -254,7 +254,3 @@ class Stores(ShortcutCase):
         self.check("getattr_default.py", HOLDS, edits={line: 'assert not hasattr(etcd, "defragment")'})
         for caught, code in ("AttributeError", HOLDS), ("Exception", REFUSED):
             self.check("getattr_default.py", code, edits={line: f"try: found.ttl\n        except {caught}: pass"})
-
-    def test_the_order_of_tokens_matters_only_in_a_table_with_two_rows(self) -> None:
-        self.assertNotIn("tokens", self.check("locktable.py", HOLDS))
-        self.check("locktable.py", HOLDS, "unique tokens", edits={"not BUG": "BUG", "<= 1": "<= 2"})

@@ -1,6 +1,7 @@
 //! SQL in Python. A row is a dict, and a condition or a new value may be a function of the row.
 
 use std::collections::BTreeMap;
+use std::fmt::{self, Display, Formatter};
 use std::rc::Rc;
 
 use quorate::dynamic::Term;
@@ -11,36 +12,62 @@ use super::hosted::{Caveat, Hosted, Outcome, or_default};
 use crate::plain::{Plain, tagged};
 use crate::server::{Effects, Session, Store};
 use crate::sql::{
-    Access, Change, Comparison, Database, Error, Functions, Isolation, Order, Reply, Row, Statement, UPDATES_KEY,
-    Value, Verb, Waking,
+    Access, Change, Comparison, Database, Error, Functions, Observers, Order, Races, Reply, Row, Rules, SortKey,
+    Statement, Step, UPDATES_KEY, Value, Verb,
 };
+use crate::text::joined;
+
+const PAUSES_IN_METHOD: &str = "a method of `Sql` runs in one step, and other transactions could come between the rows of \
+    this statement, or before its commit. Let the client send the statement. If nothing can come between, as under a lock \
+    on the table, write `one(atomic_methods=True)`";
+const SOME_ORDERS: &str = "other orders of the rows of a statement that has more than `any_order`";
+const SOME_ORDERS_BY_DEFAULT: &str = "a statement locks too many rows for all their orders. The model sets no bound: lock \
+    them with `select(for_update=True, order_by=\"id\")`, or accept or raise this one with `Sql.one(any_order=)`";
 
 #[derive(Clone)]
 pub(super) struct Sql {
     database: Rc<Database>,
     functions: Results,
-    /// For the files of version 0.4, which has neither pauses in a statement nor merged commits.
+    rules: Rules,
+    /// For the files of version 0.4, which has no merged commits.
     is_former: bool,
-    /// For the files of version 0.9, in which waiting statements do not race.
-    has_former_orders: bool,
-    is_in_script: bool,
+    has_atomic_methods: bool,
+    is_any_order_stated: bool,
+    /// Whether this action has shown that an order matters which is not explored.
+    omits_orders: bool,
 }
 
-/// The tag of the option with which a racing statement continues.
-const RESUME: &str = "resume";
+/// What a client sends.
+pub(super) enum Request {
+    /// A statement, and its `ORDER BY`.
+    Statement(Statement, Vec<SortKey>),
+    /// Opens a session that lasts until it is closed.
+    Connect,
+}
+
+impl Display for Request {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let shown = |key: &SortKey| format!("{}{}", key.column, if key.is_descending { " DESC" } else { "" });
+        match self {
+            Self::Statement(statement, keys) if keys.is_empty() => statement.fmt(f),
+            Self::Statement(statement, keys) => write!(f, "{statement}, by {}", joined(keys.iter().map(shown), ", ")),
+            Self::Connect => f.write_str("connect"),
+        }
+    }
+}
 
 /// What Python has computed so far.
 #[derive(Clone)]
 struct Results {
-    /// By function and row.
-    known: BTreeMap<(Term, Term), Value>,
-    needs: Vec<(Term, Term)>,
+    /// By function, row, and the time at which the transaction began.
+    known: BTreeMap<(Term, Term, Option<u32>), Value>,
+    needs: Vec<(Term, Term, Option<u32>)>,
 }
 
 impl Results {
     /// After a missing result the statement runs on, and its effects are discarded.
-    fn get(&mut self, function: Value, row: &Row) -> Value {
-        let call = (function.term(), row_term(row));
+    fn get(&mut self, function: Value, row: &Row, began: Option<u32>) -> Value {
+        let call = (function.term(), row_term(row), began);
         self.known.get(&call).copied().unwrap_or_else(|| {
             self.needs.push(call);
             Value::Null
@@ -55,66 +82,81 @@ pub(super) fn activity(request: &Term) -> Option<Term> {
 }
 
 impl Sql {
-    fn change(
-        &mut self,
-        change: impl FnOnce(&mut Database, &mut Functions<'_>) -> Vec<(Session, Reply)>,
-    ) -> Effects<Reply> {
+    fn change<R>(&mut self, change: impl FnOnce(&mut Database, Rules, &mut Functions<'_>) -> R) -> R {
         let database = Rc::make_mut(&mut self.database);
-        let replies = change(database, &mut |it, row| self.functions.get(it, row));
+        let result = change(database, self.rules, &mut |it, row, began| self.functions.get(it, row, began));
         if !self.is_former {
             database.merge_commits();
         }
-        replies.into()
+        self.omits_orders |= database.omits_orders(None);
+        result
     }
 
-    /// Whether a table has several rows, whose order depends on a unique token.
-    fn orders_tokens(&self, table: &'static str) -> bool {
-        self.database.keys(table).nth(1).is_some()
-            && self.database.keys(table).any(|key| matches!(key, Value::Other(key) if has_token(key)))
+    fn order(&self, statement: &Statement, keys: &[SortKey]) -> Order {
+        let Statement::Rows(Access { verb, id: None, .. }) = statement else { return Order::ById };
+        let is_by_id = keys.first().is_none_or(|key| key.column == "id" && !key.is_descending);
+        let goes_row_by_row = match verb {
+            // It takes no locks, so the client can choose among the orders.
+            Verb::Select => false,
+            Verb::SelectForUpdate(_) => self.rules.races == Races::All,
+            _ => self.rules.races != Races::None,
+        };
+        if is_by_id && !goes_row_by_row { Order::ById } else { Order::Planned(keys.to_vec()) }
     }
 
-    /// Whether a statement locks all its rows in one step.
-    fn is_atomic(&self) -> bool {
-        self.is_former || self.is_in_script
-    }
-
-    fn waking(&self) -> Waking {
-        if self.is_atomic() || self.has_former_orders { Waking::InOrder } else { Waking::Racing }
+    /// Whether a statement may sort several rows by unique tokens.
+    fn sorts_tokens(&self, request: &Request) -> bool {
+        let Request::Statement(Statement::Rows(Access { table, .. }), keys) = request else { return false };
+        keys.iter().any(|key| {
+            let values = self.database.values(table, key.column);
+            values.len() > 1 && values.iter().any(|value| has_token(&value.term()))
+        })
     }
 }
 
-/// The session whose racing statement continues with this option.
-fn resumed(option: &Term) -> Option<Session> {
-    let (RESUME, [session]) = tagged(option)? else { return None };
-    Session::read(session)
+/// Whether a value has a unique token without a rank, or [its text](super::texts).
+fn has_token(value: &Term) -> bool {
+    match value {
+        Term::Text(text) => text.contains("<Id("),
+        Term::Tuple(parts) => parts.iter().any(has_token),
+        other => other.get("UniqueToken").is_some(),
+    }
 }
 
-fn has_token(key: &Term) -> bool {
-    key.get("UniqueToken").is_some() || matches!(key, Term::Tuple(parts) if parts.iter().any(has_token))
+/// A step as an option of a choice. Stored traces have a row without a tag.
+fn option_of((session, step): (Session, Step)) -> Term {
+    if let Step::Row(row) = step { (session, row).term() } else { (step, session).term() }
 }
 
-/// A `SELECT` has `ORDER BY id`.
-fn is_unordered(statement: &Statement) -> bool {
-    matches!(statement, Statement::Rows(Access { verb: Verb::Update | Verb::Delete, id: None, .. }))
+fn step_of(option: &Term) -> Option<(Session, Step)> {
+    let of_row = || Plain::read(option).map(|(session, row)| (session, Step::Row(row)));
+    Plain::read(option).map(|(step, session)| (session, step)).or_else(of_row)
 }
 
 impl Store for Sql {
-    type Request = Statement;
+    type Request = Request;
     type Reply = Reply;
 
-    fn serve(&mut self, session: Session, statement: &Statement) -> Effects<Reply> {
-        let order = if is_unordered(statement) && !self.is_atomic() { Order::Any } else { Order::ById };
-        let waking = self.waking();
-        self.change(|database, functions| database.execute_with(session, statement.clone(), order, waking, functions))
+    fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        let Request::Statement(statement, keys) = request else {
+            self.change(|database, _, _| database.connect(session));
+            return vec![(session, Reply::Begun)].into();
+        };
+
+        self.omits_orders |= self.database.omits_orders(Some((session, statement)));
+        let order = self.order(statement, keys);
+        self.change(|database, rules, functions| {
+            database.execute_with(session, statement.clone(), order, rules, functions)
+        })
+        .into()
     }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
-        let waking = self.waking();
-        self.change(|database, functions| database.close_with(session, waking, functions))
+        self.change(|database, rules, functions| database.close_with(session, rules, functions)).into()
     }
 
     fn has_session(&self, session: Session) -> bool {
-        self.database.has_session(session)
+        self.database.has_session(session) || self.database.is_connected(session)
     }
 
     fn changes_since(&self, before: &Self) -> String {
@@ -126,12 +168,27 @@ impl Hosted for Sql {
     fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
         let database = databases::load(stored, live)?;
         let known = or_default::<Vec<_>>(&request["results"])?.into_iter().collect();
+        let is_former = or_default(&request["is_former"])?;
+        let races = match or_default(&request["has_former_orders"])? {
+            _ if is_former => Races::None,
+            true => Races::OfWrites,
+            false => Races::All,
+        };
+        let rules = Rules {
+            races,
+            observers: or_default::<Observers>(&request["observers"])?,
+            any_order_max: or_default::<u32>(&request["any_order"])? as usize,
+            ticks: Plain::read(&request["ticks"])?,
+        };
+
         Some(Self {
             database,
             functions: Results { known, needs: Vec::new() },
-            is_in_script: false,
-            is_former: or_default(&request["is_former"])?,
-            has_former_orders: or_default(&request["has_former_orders"])?,
+            rules,
+            is_former,
+            has_atomic_methods: or_default(&request["atomic_methods"])?,
+            is_any_order_stated: or_default(&request["is_any_order_stated"])?,
+            omits_orders: false,
         })
     }
 
@@ -139,9 +196,13 @@ impl Hosted for Sql {
         databases::save(&self.database)
     }
 
-    fn request(command: &Term) -> Option<Statement> {
-        let ("Rows", [verb, table, id, equal, test, set, computed, limit]) = tagged(command)? else {
-            return Statement::read(command);
+    fn request(command: &Term) -> Option<Request> {
+        let (verb, table, id, equal, test, set, computed, limit, keys) = match tagged(command)? {
+            ("Rows", [verb, table, id, equal, test, set, computed, limit, keys @ ..]) => {
+                (verb, table, id, equal, test, set, computed, limit, keys)
+            }
+            ("Connect", []) => return Some(Request::Connect),
+            _ => return Some(Request::Statement(Statement::read(command)?, Vec::new())),
         };
         let verb = Verb::read(verb)?;
         let id = Option::<Value>::read(id)?;
@@ -158,7 +219,8 @@ impl Hosted for Sql {
         let table = Plain::read(table)?;
         let test = Plain::read(test)?;
         let limit = Plain::read(limit)?;
-        Some(Statement::Rows(Access { verb, table, id, conditions: conditions.collect(), test, changes, limit }))
+        let access = Access { verb, table, id, conditions: conditions.collect(), test, changes, limit };
+        Some(Request::Statement(Statement::Rows(access), keys.iter().map(SortKey::read).collect::<Option<_>>()?))
     }
 
     fn outcome(reply: Reply) -> Outcome {
@@ -180,35 +242,41 @@ impl Hosted for Sql {
         Err((name, error.to_string()))
     }
 
-    fn serve_in_script(&mut self, session: Session, statement: &Statement) -> Effects<Reply> {
-        self.is_in_script = true;
-        self.serve(session, statement)
+    fn serve_in_script(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        if self.has_atomic_methods {
+            self.rules.races = Races::None;
+        }
+        let effects = self.serve(session, request);
+
+        let is_paused = effects.replies.is_empty() && self.database.blocker(session).is_none();
+        if is_paused && self.functions.needs.is_empty() {
+            Refusal::new(PAUSES_IN_METHOD).raise();
+        }
+        effects
+    }
+
+    fn lingers(&self, session: Session) -> bool {
+        self.database.holds_or_waits(session)
     }
 
     fn choices(&self) -> Vec<Vec<Term>> {
-        let terms = |(session, rows): (Session, Vec<_>)| rows.into_iter().map(|row| (session, row).term()).collect();
-        let racing = self.database.racing().map(|session| vec![(RESUME, session).term()]);
-        self.database.choices().map(terms).chain(racing).collect()
+        self.database.choices().into_iter().map(|options| options.into_iter().map(option_of).collect()).collect()
     }
 
     fn choose(&mut self, option: &Term) -> Option<Effects<Reply>> {
-        if let Some(session) = resumed(option) {
-            return Some(self.change(|database, functions| database.resume(session, functions)));
-        }
-
-        let (session, row) = Plain::read(option)?;
-        let waking = self.waking();
-        Some(self.change(|database, functions| database.choose(session, row, waking, functions)))
+        let (session, step) = step_of(option)?;
+        self.change(|database, rules, functions| database.take_step(session, step, rules, functions)).map(Effects::from)
     }
 
     fn label(option: &Term) -> Option<String> {
-        if let Some(session) = resumed(option) {
-            return Some(format!("the waiting statement of {session} continues"));
-        }
-
-        Some(match <(Session, Option<Value>)>::read(option)? {
-            (session, Some(id)) => format!("the write of {session} asks for row {id}"),
-            (session, None) => format!("the write of {session} asks for its other rows"),
+        let (session, step) = step_of(option)?;
+        Some(match step {
+            Step::Row(Some(id)) => format!("the statement of {session} asks for row {id}"),
+            Step::Row(None) => format!("the statement of {session} asks for its other rows"),
+            Step::Resume => format!("the waiting statement of {session} continues"),
+            Step::Finish => format!("the statement of {session} ends"),
+            Step::Fail(Error::Deadlock) => format!("{session} is the victim of the deadlock"),
+            Step::Fail(_) => format!("{session} fails, because its reads may lock whole tables"),
         })
     }
 
@@ -220,54 +288,16 @@ impl Hosted for Sql {
         self.functions.needs.iter().map(Plain::term).collect()
     }
 
-    /// These are the differences that the module `sql` lists.
-    fn caveats(&self, statement: Option<&Statement>, replies: &[(Session, Reply)]) -> Vec<Caveat> {
-        let verb = if let Some(Statement::Rows(access)) = statement { Some(access.verb) } else { None };
-        let any = |test: fn(&Reply) -> bool| replies.iter().any(|(_, reply)| test(reply));
-        let waits = || self.database.waits();
+    fn caveats(&self, request: Option<&Request>, _: &[(Session, Reply)]) -> Vec<Caveat> {
         Caveat::those([
             (
-                matches!(statement, Some(Statement::Rows(it)) if it.verb.is_insert() && self.orders_tokens(it.table)),
-                Caveat::NotExplored("other orders of the keys or texts that are made of unique tokens"),
-            ),
-            (
-                matches!(statement, Some(Statement::Rows(it)) if self.orders_tokens(it.table))
-                    && any(|reply| matches!(reply, Reply::Rows(rows) if rows.len() > 1)),
-                Caveat::FixedOrder("other orders of rows whose keys are made of unique tokens"),
-            ),
-            (
-                self.waking() == Waking::InOrder
-                    && waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
-                Caveat::Kinder("statements that wait for one transaction continue in order; in PostgreSQL they race"),
-            ),
-            (
-                self.database.omits_orders(),
-                Caveat::Kinder("a write of more than three rows locks them in only some of PostgreSQL's orders"),
-            ),
-            (
-                self.is_atomic() && any(|reply| matches!(reply, Reply::Count(2..) | Reply::LargeCount(_))),
-                Caveat::Kinder("a statement writes its rows in the order of `id`; in PostgreSQL two such can deadlock"),
-            ),
-            (
-                any(|reply| *reply == Reply::Error(Error::Deadlock)),
-                Caveat::Kinder("a deadlock fails the statement that completes it; PostgreSQL may fail another"),
-            ),
-            (
-                verb == Some(Verb::InsertInSavepoint) && any(|reply| *reply == Reply::Count(0)),
-                Caveat::Kinder(
-                    "a transaction survives a duplicate key; if your insert has no savepoint, pass `savepoints=False`",
+                request.is_some_and(|request| self.sorts_tokens(request)),
+                Caveat::FixedOrder(
+                    "other orders of rows that are sorted by unique tokens, which `unique_token(ordered=True)` adds",
                 ),
             ),
-            (
-                statement == Some(&Statement::Begin(Isolation::Serializable)),
-                Caveat::NotExplored(
-                    "serialization failures that come from PostgreSQL's locks on whole pages or tables",
-                ),
-            ),
-            (
-                any(|reply| matches!(reply, Reply::Rows(rows) if rows.len() > 1)),
-                Caveat::NotExplored("a `SELECT` without `ORDER BY id`"),
-            ),
+            (self.omits_orders && self.is_any_order_stated, Caveat::NotExplored(SOME_ORDERS)),
+            (self.omits_orders && !self.is_any_order_stated, Caveat::DefaultBound(SOME_ORDERS_BY_DEFAULT)),
         ])
     }
 }

@@ -2,20 +2,27 @@
 //!
 //! A transaction *precedes* a concurrent one if it has read data without that one's write. Every anomaly has three
 //! transactions in such a row, of which the last commits first. The middle one is the *pivot*, and one of them must fail.
+//!
+//! A read covers its rows here. The server's covers the whole table after a sequential scan, which is the plan for any small
+//! table. [`Conflicts::may_fail`] applies the same rule to tables.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
 
 use serde::Serialize;
 
 use super::statement::Error;
 use super::transaction::{Viewer, Xid};
-use crate::plain::plain;
+use crate::plain::{hash_unless_default, plain};
+
+/// Each transaction that some snapshot does not see, with a table that it has written.
+pub(super) type Writes = BTreeSet<(Xid, &'static str)>;
 
 /// The serializable transactions that are open, or concurrent with an open one. Other levels take no part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct Conflicts(BTreeMap<Xid, Tracked>);
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Tracked {
     snapshot: u32,
     /// The tables that it has searched.
@@ -26,6 +33,16 @@ struct Tracked {
     is_pivot: bool,
     /// Another transaction has decided that this one fails.
     is_doomed: bool,
+    /// It is a pivot if its reads cover whole tables.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    may_be_pivot: bool,
+}
+
+impl Hash for Tracked {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.snapshot, &self.searched, &self.precedes, self.has_written, self.is_pivot, self.is_doomed).hash(state);
+        hash_unless_default(&self.may_be_pivot, state);
+    }
 }
 
 impl Conflicts {
@@ -76,6 +93,36 @@ impl Conflicts {
             tracked.is_pivot = tracked.has_written && tracked.precedes.iter().any(|last| !last.is_open());
         });
         Ok(())
+    }
+
+    /// Whether an open transaction fails if all reads cover whole tables: it is a pivot, or precedes one that has committed.
+    ///
+    /// Either needs the commit of a concurrent transaction, so retries cannot keep each other from committing.
+    pub(super) fn may_fail(&self, xid: Xid, writes: &Writes) -> bool {
+        let Some(own) = self.0.get(&xid) else { return false };
+        let mut concurrent = self.0.keys().filter(|other| **other > Xid::Committed(own.snapshot));
+        let is_preceded = concurrent.any(|first| self.may_precede(*first, xid, writes));
+        self.committed_after(xid, writes).any(|last| is_preceded || last.may_be_pivot)
+    }
+
+    /// Prepares a commit for [`Self::may_fail`], which may be asked when the earlier commits are forgotten.
+    pub(super) fn note_possible_pivot(&mut self, xid: Xid, writes: &Writes) {
+        let precedes_commit = self.committed_after(xid, writes).next().is_some();
+        self.change(xid, |tracked| tracked.may_be_pivot = tracked.has_written && precedes_commit);
+    }
+
+    /// The committed transactions that this one may precede.
+    fn committed_after(&self, xid: Xid, writes: &Writes) -> impl Iterator<Item = &Tracked> {
+        let later = self.0.iter().filter(move |(other, _)| !other.is_open() && self.may_precede(xid, **other, writes));
+        later.map(|(_, tracked)| tracked)
+    }
+
+    /// Whether `reader` has searched a table without the write of `writer` to it.
+    fn may_precede(&self, reader: Xid, writer: Xid, writes: &Writes) -> bool {
+        self.0.get(&reader).is_some_and(|tracked| {
+            let is_unseen = writer != reader && writer > Xid::Committed(tracked.snapshot);
+            is_unseen && tracked.searched.iter().any(|table| writes.contains(&(writer, table)))
+        })
     }
 
     /// Renames the transactions, and forgets those without a new name. Snapshots move back by `passed` commits.
@@ -131,5 +178,5 @@ impl Conflicts {
 
 plain! {
     struct Conflicts { 0 }
-    struct Tracked { snapshot, searched, precedes, has_written, is_pivot, is_doomed }
+    struct Tracked { snapshot, searched, precedes, has_written, is_pivot, is_doomed; may_be_pivot }
 }

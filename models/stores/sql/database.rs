@@ -1,6 +1,7 @@
 //! Sessions, their transactions, and the statements that wait.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
 
 use serde::Serialize;
 
@@ -8,27 +9,28 @@ use super::activity::Activity;
 use super::advisory::AdvisoryLocks;
 use super::conflicts::Conflicts;
 use super::order::Order;
-use super::pending::{Pending, Waking};
+use super::pending::Pending;
 use super::query::Functions;
-use super::rows::{Cursor, Tables};
+use super::rows::{Scan, Tables};
+use super::rules::{Observers, Races, Rules};
 use super::session::Session;
 use super::statement::{Error, Isolation, Reply, Statement};
 use super::transaction::{Phase, Stop, Transaction, Viewer, Xid};
 use super::value::{Row, Value};
-use crate::plain::{is_default, plain};
+use crate::plain::{hash_unless_default, is_default, plain};
 
 /// The state of a database. Tables need no declaration.
 ///
 /// It keeps nothing that no statement can observe any more. Without open transactions it is just its rows and locks.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub struct Database {
-    tables: Tables,
+    pub(super) tables: Tables,
     #[serde(skip_serializing_if = "is_default")]
-    transactions: BTreeMap<Session, Transaction>,
+    pub(super) transactions: BTreeMap<Session, Transaction>,
     /// The statements without a reply, in the order of their arrival.
     #[serde(skip_serializing_if = "is_default")]
-    waiting: Vec<Pending>,
+    pub(super) waiting: Vec<Pending>,
     #[serde(skip_serializing_if = "is_default")]
     advisory: AdvisoryLocks,
     #[serde(skip_serializing_if = "is_default")]
@@ -36,9 +38,23 @@ pub struct Database {
     /// The number of commits since the oldest snapshot.
     #[serde(skip_serializing_if = "is_default")]
     commits: u32,
+    /// When each transaction began, in ticks. It is empty without a clock.
+    #[serde(skip_serializing_if = "is_default")]
+    began: BTreeMap<Session, u32>,
+    /// The sessions that exist even while they hold nothing.
+    #[serde(skip_serializing_if = "is_default")]
+    connected: BTreeSet<Session>,
 }
 
-fn no_functions(_: Value, _: &Row) -> Value {
+impl Hash for Database {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.tables, &self.transactions, &self.waiting, &self.advisory, &self.conflicts, self.commits).hash(state);
+        hash_unless_default(&self.began, state);
+        hash_unless_default(&self.connected, state);
+    }
+}
+
+fn no_functions(_: Value, _: &Row, _: Option<u32>) -> Value {
     unreachable!("a statement that is built in Rust has no functions")
 }
 
@@ -53,7 +69,7 @@ impl Database {
     /// Executes a statement, after the earlier ones of its session. Returns the replies to all statements that end:
     /// none for this one if it waits, and those of others if it releases their locks.
     pub fn execute(&mut self, session: impl Into<Session>, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
-        self.execute_with(session.into(), statement.into(), Order::ById, Waking::InOrder, &mut no_functions)
+        self.execute_with(session.into(), statement.into(), Order::ById, Rules::default(), &mut no_functions)
     }
 
     pub(crate) fn execute_with(
@@ -61,36 +77,30 @@ impl Database {
         session: Session,
         statement: Statement,
         order: Order,
-        waking: Waking,
+        rules: Rules,
         functions: &mut Functions<'_>,
     ) -> Vec<(Session, Reply)> {
-        self.waiting.push(Pending {
-            session,
-            statement,
-            cursor: Cursor::default(),
-            blocker: None,
-            order,
-            is_racing: false,
-        });
-        self.run_all(waking, functions)
+        self.waiting.push(Pending::new(session, statement, order));
+        self.run_all(rules, functions)
     }
 
     /// Ends a session: rolls back, and releases its locks. Returns the replies to the statements that waited for them.
     pub fn close(&mut self, session: impl Into<Session>) -> Vec<(Session, Reply)> {
-        self.close_with(session.into(), Waking::InOrder, &mut no_functions)
+        self.close_with(session.into(), Rules::default(), &mut no_functions)
     }
 
     pub(crate) fn close_with(
         &mut self,
         session: Session,
-        waking: Waking,
+        rules: Rules,
         functions: &mut Functions<'_>,
     ) -> Vec<(Session, Reply)> {
         self.waiting.retain(|pending| pending.session != session);
+        self.connected.remove(&session);
         self.end(session, None);
         self.advisory.unlock_all(session);
-        self.wake(session, waking);
-        self.run_all(waking, functions)
+        self.wake(session, rules);
+        self.run_all(rules, functions)
     }
 
     /// The database after a crash and a restart: the committed rows, without sessions and locks.
@@ -140,10 +150,10 @@ impl Database {
         self.conflicts.is_doomed(Xid::Open(session.into()))
     }
 
-    /// The primary keys of a table that some transaction may see.
+    /// The values of a column that some transaction may see.
     #[cfg(feature = "python")]
-    pub(crate) fn keys(&self, table: &'static str) -> impl Iterator<Item = Value> {
-        self.tables.keys(table)
+    pub(crate) fn values(&self, table: &str, column: &str) -> BTreeSet<Value> {
+        self.tables.versions(table).map(|row| row.get(column)).collect()
     }
 
     pub(crate) fn committed(&self) -> impl Iterator<Item = (&'static str, &Row)> {
@@ -182,19 +192,22 @@ impl Database {
         sessions.into_iter().map(of_session).collect()
     }
 
-    fn run_all(&mut self, waking: Waking, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
+    pub(super) fn run_all(&mut self, rules: Rules, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
         let mut replies = Vec::new();
         while let Some(index) = self.next_to_run() {
             let mut pending = self.waiting.remove(index);
             let session = pending.session;
-            let reply = match self.run(&mut pending, functions) {
-                Ok(reply) => reply,
-                Err(Stop::Fail(error)) => self.fail(session, error),
-                Err(Stop::Wait(holder)) if self.leads_to(holder, session) => {
-                    // The server notices it after a second, in which the others lock all that they can. Otherwise the
-                    // victim's retry could overtake them forever.
-                    self.waiting.iter_mut().for_each(|other| other.order = Order::ById);
-                    self.fail(session, Error::Deadlock)
+            let result = match self.run(&mut pending, rules, functions) {
+                Ok(reply) if self.ends_in_own_step(&pending, rules) => {
+                    self.end_statement(session);
+                    let ended = Pending::new(session, pending.statement, Order::ById);
+                    self.waiting.insert(index, Pending { reply: Some(reply), ..ended });
+                    continue;
+                }
+                Ok(reply) => Ok(reply),
+                Err(Stop::Fail(error)) => Err(error),
+                Err(Stop::Wait(holder)) if rules.races != Races::All && self.leads_to(holder, session) => {
+                    Err(Error::Deadlock)
                 }
                 Err(Stop::Wait(holder)) => {
                     self.waiting.insert(index, Pending { blocker: Some(holder), ..pending });
@@ -205,11 +218,51 @@ impl Database {
                     continue;
                 }
             };
-            self.wake(session, waking);
-            replies.push((session, reply));
+            replies.push((session, self.finish(session, result, rules)));
         }
         self.vacuum();
         replies
+    }
+
+    /// Whether a statement that has run pauses: others can notice its locks before it commits, or it may still fail.
+    fn ends_in_own_step(&self, pending: &Pending, rules: Rules) -> bool {
+        let session = pending.session;
+        let Some(transaction) = self.transactions.get(&session).filter(|_| rules.races == Races::All) else {
+            return false;
+        };
+        match &pending.statement {
+            Statement::Rows(_) | Statement::Commit if transaction.isolation == Isolation::Serializable => {
+                self.conflicts.may_fail(Xid::Open(session), &self.tables.writes())
+            }
+            Statement::Rows(access) if transaction.phase == Phase::Single => {
+                let is_observed = match rules.observers {
+                    Observers::None => false,
+                    Observers::OfLocks => !access.verb.is_insert(),
+                    Observers::OfWrites => true,
+                };
+                is_observed && self.tables.locks_of(session).next().is_some()
+            }
+            _ => false,
+        }
+    }
+
+    /// Ends a statement that has run or failed. It commits unless it is in a block.
+    pub(super) fn finish(&mut self, session: Session, result: Result<Reply, Error>, rules: Rules) -> Reply {
+        let result = result.and_then(|reply| {
+            if self.end_statement(session) == Some(Phase::Single) {
+                self.commit(session, rules)?;
+            }
+            Ok(reply)
+        });
+        if result == Err(Error::Deadlock) {
+            // The server notices it after a second, in which the others lock all that they can. Otherwise the victim's
+            // retry could overtake them forever.
+            self.waiting.iter_mut().for_each(Pending::hurry);
+        }
+
+        let reply = result.unwrap_or_else(|error| self.fail(session, error));
+        self.wake(session, rules);
+        reply
     }
 
     fn next_to_run(&self) -> Option<usize> {
@@ -218,12 +271,12 @@ impl Database {
     }
 
     /// Lets the statements that wait for a session try again.
-    fn wake(&mut self, session: Session, waking: Waking) {
+    fn wake(&mut self, session: Session, rules: Rules) {
         // The server grants an advisory lock in the order of its queue.
         let waits_for_row = |it: &Pending| it.blocker == Some(session) && matches!(it.statement, Statement::Rows(_));
         let keeps_rows = self.transactions.get(&session).is_some_and(|open| open.phase != Phase::Failed);
         let is_race =
-            waking == Waking::Racing && !keeps_rows && self.waiting.iter().filter(|it| waits_for_row(it)).count() > 1;
+            rules.races == Races::All && !keeps_rows && self.waiting.iter().filter(|it| waits_for_row(it)).count() > 1;
 
         for pending in &mut self.waiting {
             pending.is_racing |= is_race && waits_for_row(pending);
@@ -231,19 +284,24 @@ impl Database {
         }
     }
 
-    /// Whether a chain of waits leads from one session to another. The chains have no cycles.
-    fn leads_to(&self, from: Session, to: Session) -> bool {
-        std::iter::successors(Some(from), |session| self.blocker(*session)).any(|session| session == to)
+    /// Whether a chain of waits leads from one session to another. A chain may end in a cycle.
+    pub(super) fn leads_to(&self, from: Session, to: Session) -> bool {
+        let chain = std::iter::successors(Some(from), |session| self.blocker(*session));
+        chain.take(self.waiting.len() + 1).any(|session| session == to)
     }
 
-    fn run(&mut self, pending: &mut Pending, functions: &mut Functions<'_>) -> Result<Reply, Stop> {
-        let Pending { session, statement, cursor, order, .. } = pending;
+    fn run(&mut self, pending: &mut Pending, rules: Rules, functions: &mut Functions<'_>) -> Result<Reply, Stop> {
+        let Pending { session, statement, cursor, order, evaluated, .. } = pending;
         let session = *session;
+        if let Some(ticks) = rules.ticks.filter(|_| !self.is_busy(session)) {
+            self.began.insert(session, ticks);
+        }
+
         let transaction = self.transactions.entry(session).or_default();
-        let reply = match (&*statement, transaction.phase) {
+        Ok(match (&*statement, transaction.phase) {
             (Statement::Rollback, _) | (Statement::Commit, Phase::Failed) => {
                 self.end(session, None);
-                return Ok(Reply::RolledBack);
+                Reply::RolledBack
             }
             (_, Phase::Failed) => return Err(Error::InFailedTransaction.into()),
             (Statement::Commit, _) => {
@@ -259,8 +317,10 @@ impl Database {
             }
             (Statement::Rows(access), _) => {
                 let viewer = self.view(session);
-                self.tables.lock_ahead(viewer, access, order, &mut self.conflicts, functions)?;
-                self.tables.run(viewer, access, cursor, &mut self.conflicts, functions)?
+                let began = self.began.get(&session).copied();
+                let functions = &mut |function, row: &Row| functions(function, row, began);
+                let scan = Scan { viewer, access, rules, conflicts: &mut self.conflicts, functions, evaluated };
+                self.tables.run(scan, order, cursor)?
             }
             (Statement::Advisory(function, key), _) => {
                 self.view(session);
@@ -272,11 +332,7 @@ impl Database {
                 self.advisory.unlock_all(session);
                 Reply::Unlocked(true)
             }
-        };
-        if self.end_statement(session) == Phase::Single {
-            self.commit(session)?;
-        }
-        Ok(reply)
+        })
     }
 
     /// Takes a snapshot, unless the transaction has one.
@@ -293,13 +349,17 @@ impl Database {
         viewer
     }
 
-    fn end_statement(&mut self, session: Session) -> Phase {
-        let transaction = self.transactions.entry(session).or_default();
+    /// Returns the phase of the transaction, unless that has ended.
+    fn end_statement(&mut self, session: Session) -> Option<Phase> {
+        let transaction = self.transactions.get_mut(&session)?;
         transaction.snapshot = transaction.snapshot.filter(|_| transaction.isolation != Isolation::ReadCommitted);
-        transaction.phase
+        Some(transaction.phase)
     }
 
-    fn commit(&mut self, session: Session) -> Result<(), Error> {
+    fn commit(&mut self, session: Session, rules: Rules) -> Result<(), Error> {
+        if rules.races == Races::All && self.conflicts.tracks(Xid::Open(session)) {
+            self.conflicts.note_possible_pivot(Xid::Open(session), &self.tables.writes());
+        }
         self.conflicts.commit(Xid::Open(session))?;
         self.commits += u32::from(self.tables.has_writes_of(session) || self.conflicts.tracks(Xid::Open(session)));
         self.end(session, Some(Xid::Committed(self.commits)));
@@ -318,6 +378,7 @@ impl Database {
     /// Ends the transaction of a session. It gets this name, or is rolled back.
     fn end(&mut self, session: Session, committed: Option<Xid>) {
         self.transactions.remove(&session);
+        self.began.remove(&session);
         self.tables.end(session, committed);
         self.conflicts.rename(0, |xid| if xid == Xid::Open(session) { committed } else { Some(xid) });
         self.advisory.end_transaction(session);
@@ -339,34 +400,20 @@ impl Database {
 
 #[cfg(feature = "python")]
 impl Database {
-    /// The sessions with a paused statement, and how each can continue: with a row, or with its last step.
-    pub(crate) fn choices(&self) -> impl Iterator<Item = (Session, Vec<Option<Value>>)> {
-        self.waiting.iter().filter(|it| it.order.is_paused()).map(|it| (it.session, it.order.options()))
+    /// Lets a session exist until it is closed, even while it holds nothing.
+    pub(crate) fn connect(&mut self, session: Session) {
+        self.connected.insert(session);
     }
 
-    /// Takes an option of one of the [choices](Self::choices).
-    pub(crate) fn choose(
-        &mut self,
-        session: Session,
-        option: Option<Value>,
-        waking: Waking,
-        functions: &mut Functions<'_>,
-    ) -> Vec<(Session, Reply)> {
-        if let Some(pending) = self.waiting.iter_mut().find(|pending| pending.session == session) {
-            pending.order.choose(option);
-        }
-        self.run_all(waking, functions)
+    pub(crate) fn is_connected(&self, session: Session) -> bool {
+        self.connected.contains(&session)
     }
 
-    /// The sessions whose statements race for the rows that a transaction has released.
-    pub(crate) fn racing(&self) -> impl Iterator<Item = Session> {
-        self.waiting.iter().filter(|it| it.is_racing).map(|it| it.session)
-    }
-
-    /// Lets one of the [racing](Self::racing) statements continue.
-    pub(crate) fn resume(&mut self, session: Session, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
-        self.waiting.iter_mut().filter(|it| it.session == session).for_each(|it| it.is_racing = false);
-        self.run_all(Waking::Racing, functions)
+    /// Whether a session holds a lock, or has a statement that has not ended.
+    pub(crate) fn holds_or_waits(&self, session: Session) -> bool {
+        self.tables.locks_of(session).next().is_some()
+            || self.holders().any(|(_, holder)| holder == session)
+            || self.waiting.iter().any(|pending| pending.session == session)
     }
 
     /// Gives one number to the commits that no snapshot tells apart. Otherwise a loop of writes beside a statement that
@@ -384,13 +431,8 @@ impl Database {
         self.transactions.values_mut().filter_map(|open| open.snapshot.as_mut()).for_each(|seen| *seen = rank(*seen));
         self.commits = rank(self.commits);
     }
-
-    /// Whether a statement has too many rows for all their orders.
-    pub(crate) fn omits_orders(&self) -> bool {
-        self.waiting.iter().any(|pending| pending.order.omits_orders())
-    }
 }
 
 plain! {
-    struct Database { tables, transactions, waiting, advisory, conflicts, commits }
+    struct Database { tables, transactions, waiting, advisory, conflicts, commits; began, connected }
 }

@@ -1,82 +1,176 @@
-//! The order in which an `UPDATE` or `DELETE` locks its rows.
+//! The order in which a statement takes its rows.
 //!
-//! The server takes them as its plan finds them, and other statements run meanwhile. Here such a statement locks one row
-//! in each step, which the caller chooses. Its last step is the ordinary scan, which locks the rest and writes them all.
+//! The server locks them as its plan finds them, and other statements run meanwhile. Here such a statement first finds
+//! the rows that match in its snapshot. Then it takes one in each step. The caller chooses that row among those which
+//! `ORDER BY` lets come next.
 
+#![cfg_attr(not(feature = "python"), allow(dead_code, reason = "only models in Python choose an order"))]
+
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::value::Value;
+use super::transaction::Stop;
+use super::value::{Row, Value};
 use crate::plain::plain;
 
-/// Up to this many rows, every order is explored. Of more rows, one is locked ahead, which is all that a deadlock needs.
-const ALL_ORDERS_MAX: usize = 3;
-/// The row that is locked ahead is among this many at either end.
+/// Of too many rows, the first is among this many at either end.
 const ENDS: usize = 4;
 
-/// What a statement locks next.
+/// How a statement finds its rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
-#[cfg_attr(not(feature = "python"), allow(dead_code, reason = "only models in Python choose an order"))]
 pub(crate) enum Order {
-    /// All remaining rows, in the order of `id`.
+    /// It scans them in the order of `id`, and stops only to wait.
     #[default]
     ById,
-    /// It has not looked for its rows yet.
-    Any,
-    /// The caller chooses one of these rows. If there is none, only the last step remains.
-    Paused(BTreeSet<Value>),
-    /// This row. Then it pauses before the others.
-    Row(Value, BTreeSet<Value>),
+    /// It has not looked for its rows yet. Those that are equal under this `ORDER BY` come in any order.
+    Planned(Vec<SortKey>),
+    RowByRow(Progress),
 }
 
 impl Order {
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
     }
+}
 
-    /// For a statement that needs the locks of these rows.
-    pub(super) fn among(mut rows: Vec<Value>) -> Self {
-        if rows.len() > 2 * ENDS {
-            rows.drain(ENDS..rows.len() - ENDS);
-        }
-        if rows.len() < 2 { Self::ById } else { Self::Paused(rows.into_iter().collect()) }
-    }
+/// A column of `ORDER BY`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
+pub(crate) struct SortKey {
+    pub(crate) column: &'static str,
+    pub(crate) is_descending: bool,
+}
 
-    /// For a statement that has locked a row ahead of these.
-    pub(super) fn before(rows: BTreeSet<Value>) -> Self {
-        Self::Paused(if (2..ALL_ORDERS_MAX).contains(&rows.len()) { rows } else { BTreeSet::new() })
-    }
-
-    pub(super) fn is_paused(&self) -> bool {
-        matches!(self, Self::Paused(_))
+impl SortKey {
+    /// `NULL` is greater than any value.
+    fn compare(self, one: &Row, other: &Row) -> Ordering {
+        let ascending = match [one, other].map(|row| row.get(self.column)) {
+            [one, other] if one.is_null() || other.is_null() => one.is_null().cmp(&other.is_null()),
+            [one, other] => one.cmp(&other),
+        };
+        if self.is_descending { ascending.reverse() } else { ascending }
     }
 }
 
-#[cfg(feature = "python")]
-impl Order {
+fn compare(keys: &[SortKey], one: &Row, other: &Row) -> Ordering {
+    keys.iter().fold(Ordering::Equal, |order, key| order.then_with(|| key.compare(one, other)))
+}
+
+/// A statement that takes one row after another.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
+pub(crate) struct Progress {
+    /// The row that it takes now, or waits for.
+    current: Option<Value>,
+    /// The later rows. Each set has those that are equal under `ORDER BY`, and none is empty.
+    ranks: Vec<BTreeSet<Value>>,
+    then: Then,
+    /// The number of rows that it has written.
+    pub(super) written: u32,
+}
+
+/// What follows the current row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
+enum Then {
+    /// A pause, and any row of the first rank.
+    AnyRow,
+    /// A pause, and one of a few rows, because there are too many for all orders. One row is all that a deadlock needs.
+    SampledRow,
+    /// A pause, and all remaining rows.
+    LastStep,
+    /// All remaining rows.
+    Rest,
+}
+
+impl Progress {
+    /// For a statement that needs these rows. A rank of more than `any_order_max` rows gets only some of its orders.
+    pub(super) fn new(mut rows: Vec<&Row>, keys: &[SortKey], any_order_max: usize) -> Self {
+        rows.sort_by(|one, other| compare(keys, one, other));
+        let ties = rows.chunk_by(|one, other| compare(keys, one, other).is_eq());
+        let ranks: Vec<BTreeSet<Value>> = ties.map(|rank| rank.iter().map(|row| row.key()).collect()).collect();
+
+        let is_sampled = ranks.iter().any(|rank| rank.len() > any_order_max);
+        let then = if is_sampled { Then::SampledRow } else { Then::AnyRow };
+        let mut progress = Self { current: None, ranks, then, written: 0 };
+
+        // Without a choice, the first row needs no step of its own.
+        if !is_sampled && progress.ranks.first().is_some_and(|rank| rank.len() == 1) {
+            progress.choose(progress.first_row());
+        }
+        progress
+    }
+
+    /// The row to take now, or `None` after the last one.
+    pub(super) fn row(&mut self) -> Result<Option<Value>, Stop> {
+        if self.is_paused() {
+            return Err(Stop::Pause);
+        }
+        if self.current.is_none()
+            && let Some(row) = self.first_row()
+        {
+            self.begin_row(row);
+        }
+        Ok(self.current)
+    }
+
+    pub(super) fn end_row(&mut self) {
+        self.current = None;
+    }
+
+    /// Lets it take its remaining rows without a pause.
+    pub(super) fn hurry(&mut self) {
+        self.then = Then::Rest;
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.current.is_none() && self.then != Then::Rest
+    }
+
     /// How a paused statement can continue: with a row, or with its last step.
     pub(super) fn options(&self) -> Vec<Option<Value>> {
-        match self {
-            Self::Paused(rows) if rows.is_empty() => vec![None],
-            Self::Paused(rows) => rows.iter().copied().map(Some).collect(),
-            Self::ById | Self::Any | Self::Row(..) => Vec::new(),
+        let mut rows: Vec<_> = self.ranks.iter().take(1).flatten().copied().map(Some).collect();
+        match self.then {
+            Then::SampledRow if rows.len() > 2 * ENDS => _ = rows.drain(ENDS..rows.len() - ENDS),
+            Then::AnyRow | Then::SampledRow => {}
+            Then::LastStep | Then::Rest => rows = vec![None],
         }
+        rows
     }
 
     /// Takes one of the [options](Self::options).
     pub(super) fn choose(&mut self, option: Option<Value>) {
-        if let (Self::Paused(mut rows), Some(row)) = (std::mem::take(self), option) {
-            rows.remove(&row);
-            *self = Self::Row(row, rows);
+        let Some(row) = option else { return self.hurry() };
+        self.begin_row(row);
+        if self.then == Then::SampledRow || self.later_rows().nth(1).is_none() {
+            self.then = Then::LastStep;
         }
     }
 
-    pub(super) fn omits_orders(&self) -> bool {
-        matches!(self, Self::Paused(rows) if rows.len() > ALL_ORDERS_MAX)
+    /// Whether it is about to take its rows in only some of their orders.
+    pub(super) fn is_sampled(&self) -> bool {
+        self.then == Then::SampledRow
+    }
+
+    pub(super) fn later_rows(&self) -> impl Iterator<Item = Value> {
+        self.ranks.iter().flatten().copied()
+    }
+
+    fn first_row(&self) -> Option<Value> {
+        self.later_rows().next()
+    }
+
+    fn begin_row(&mut self, row: Value) {
+        self.current = Some(row);
+        self.ranks.retain_mut(|rank| {
+            rank.remove(&row);
+            !rank.is_empty()
+        });
     }
 }
 
 plain! {
-    enum Order { ById, Any, Paused(rows), Row(row, rows) }
+    enum Order { ById, Planned(keys), RowByRow(progress) }
+    struct SortKey { column, is_descending }
+    struct Progress { current, ranks, then, written }
+    enum Then { AnyRow, SampledRow, LastStep, Rest }
 }

@@ -8,8 +8,12 @@ use serde::Serialize;
 use super::value::{Row, Value};
 use crate::plain::plain;
 
-/// Calls a function of a model in Python with a row. A condition returns `NULL` for false.
-pub(crate) type Functions<'a> = dyn FnMut(Value, &Row) -> Value + 'a;
+/// Calls a function of a model in Python with a row. A condition returns `NULL` for false. The last argument is the time
+/// at which the transaction began, in ticks.
+pub(crate) type Functions<'a> = dyn FnMut(Value, &Row, Option<u32>) -> Value + 'a;
+
+/// The [`Functions`] within one transaction.
+pub(super) type Evaluate<'a> = dyn FnMut(Value, &Row) -> Value + 'a;
 
 pub(crate) const UPDATES_KEY: &str = "the model of SQL lacks an update of `id`; delete the row, and insert another";
 
@@ -49,6 +53,10 @@ impl Verb {
         matches!(self, Self::Insert | Self::InsertOrNothing | Self::InsertInSavepoint)
     }
 
+    pub(crate) fn returns_rows(self) -> bool {
+        matches!(self, Self::Select | Self::SelectForUpdate(_) | Self::UpdateReturning | Self::DeleteReturning)
+    }
+
     pub(crate) fn is_delete(self) -> bool {
         matches!(self, Self::Delete | Self::DeleteReturning)
     }
@@ -79,8 +87,12 @@ pub(crate) enum Change {
 }
 
 impl Access {
-    pub(super) fn matches(&self, row: &Row, functions: &mut Functions<'_>) -> bool {
+    pub(super) fn matches(&self, row: &Row, functions: &mut Evaluate<'_>) -> bool {
         self.holds(row, |_| true) && self.test.is_none_or(|test| !functions(test, row).is_null())
+    }
+
+    pub(super) fn has_functions(&self) -> bool {
+        self.test.is_some() || self.changes.iter().any(|(_, change)| matches!(change, Change::Compute(_)))
     }
 
     /// Whether the conditions on `id` hold for a key. The index reads no other rows.
@@ -99,7 +111,7 @@ impl Access {
         })
     }
 
-    pub(super) fn changed(&self, old: &Row, functions: &mut Functions<'_>) -> Row {
+    pub(super) fn changed(&self, old: &Row, functions: &mut Evaluate<'_>) -> Row {
         self.changes.iter().fold(old.clone(), |row, (column, change)| match (change, old.get(column)) {
             (Change::Set(value), _) => row.with(column, *value),
             (Change::Add(more), Value::Number(number)) => row.with(column, sum(column, number, *more)),

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::activity::Write;
-use super::conflicts::Conflicts;
-use super::order::Order;
-use super::query::{Access, Functions, Verb, Waiting};
+use super::conflicts::{Conflicts, Writes};
+use super::order::{Order, Progress, SortKey};
+use super::query::{Access, Evaluate, Verb, Waiting};
+use super::rules::{Races, Rules};
 use super::session::Session;
 use super::statement::{Error, Isolation, Reply};
 use super::transaction::{Stop, Viewer, Xid};
@@ -69,10 +70,11 @@ pub(super) struct Cursor {
 }
 
 impl Tables {
-    /// The primary keys that some transaction may see.
+    /// The rows of a table that some transaction may see.
     #[cfg(feature = "python")]
-    pub(super) fn keys(&self, table: &'static str) -> impl Iterator<Item = Value> {
-        self.0.keys().filter(move |(other, _)| *other == table).map(|(_, key)| *key)
+    pub(super) fn versions(&self, table: &str) -> impl Iterator<Item = &Row> {
+        let of_table = self.0.iter().filter(move |((other, _), _)| *other == table);
+        of_table.flat_map(|(_, versions)| versions).map(|version| &version.row)
     }
 
     pub(super) fn put(&mut self, table: &'static str, row: Row) {
@@ -109,63 +111,108 @@ impl Tables {
         self.0.values().flatten().any(|version| version.writer() == Some(session))
     }
 
-    /// Takes the steps of a statement that come before its scan. It succeeds when only the scan remains.
-    pub(super) fn lock_ahead(
-        &mut self,
-        viewer: Viewer,
-        access: &Access,
-        order: &mut Order,
-        conflicts: &mut Conflicts,
-        functions: &mut Functions<'_>,
-    ) -> Result<(), Stop> {
-        let mut scan = Scan { viewer, access, conflicts, functions };
-        match order {
-            Order::Any => {
-                let rows = self.0.iter().filter(|((table, id), _)| *table == access.table && access.admits(*id));
-                let unlocked = rows.filter(|(_, versions)| scan.needs_lock(versions));
-                *order = Order::among(unlocked.map(|((_, id), _)| *id).collect());
-            }
-            Order::Row(id, others) => {
-                self.0.get_mut(&(access.table, *id)).map_or(Ok(()), |versions| scan.lock(versions))?;
-                *order = Order::before(std::mem::take(others));
-            }
-            Order::ById | Order::Paused(_) => {}
-        }
-        if order.is_paused() { Err(Stop::Pause) } else { Ok(()) }
+    #[cfg(feature = "python")]
+    pub(super) fn is_held_by_other(&self, table: &'static str, id: Value, session: Session) -> bool {
+        let holders = self.0.get(&(table, id)).into_iter().flatten().flat_map(|it| [it.locked_by, it.writer()]);
+        holders.flatten().any(|holder| holder != session)
     }
 
-    /// Starts or continues the scan of a statement.
-    pub(super) fn run(
-        &mut self,
-        viewer: Viewer,
-        access: &Access,
-        cursor: &mut Cursor,
-        conflicts: &mut Conflicts,
-        functions: &mut Functions<'_>,
-    ) -> Result<Reply, Stop> {
-        let mut scan = Scan { viewer, access, conflicts, functions };
+    pub(super) fn writes(&self) -> Writes {
+        let versions = self.0.iter().flat_map(|((table, _), versions)| versions.iter().map(move |it| (it, *table)));
+        versions.flat_map(|(it, table)| it.ended.into_iter().chain([it.created]).map(move |xid| (xid, table))).collect()
+    }
+
+    /// Starts or continues a statement.
+    pub(super) fn run(&mut self, mut scan: Scan<'_>, order: &mut Order, cursor: &mut Cursor) -> Result<Reply, Stop> {
+        let access = scan.access;
         if let Some(id) = access.id.filter(|_| access.verb.is_insert()) {
             return scan.insert(self.0.entry((access.table, id)).or_default(), id);
         }
         if !scan.is_complete(cursor) && access.id.is_none_or(|id| access.admits(id)) {
-            scan.conflicts.search(viewer, access.table);
+            scan.conflicts.search(scan.viewer, access.table);
         }
+
+        if let Order::Planned(keys) = order {
+            *order = self.plan(&mut scan, keys, cursor)?;
+        }
+        let count = if let Order::RowByRow(progress) = order {
+            self.take_row_by_row(&mut scan, progress, cursor)?;
+            progress.written
+        } else {
+            self.scan_by_id(&mut scan, cursor)?;
+            cursor.found.len() as u32
+        };
+
+        let found = std::mem::take(&mut cursor.found);
+        if access.verb.returns_rows() {
+            return Ok(Reply::Rows(found));
+        }
+        Ok(count.try_into().map_or(Reply::LargeCount(count), Reply::Count))
+    }
+
+    /// The versions of each key that a statement reads, from this key on.
+    fn range(&mut self, access: &Access, from: Option<Value>) -> impl Iterator<Item = (Value, &mut Vec<Version>)> {
         // `NULL` is the least value.
-        let from_first = self.0.range_mut((access.table, cursor.at.or(access.id).unwrap_or(Value::Null))..);
+        let from_first = self.0.range_mut((access.table, from.or(access.id).unwrap_or(Value::Null))..);
         let is_wanted = |(table, id): (&str, Value)| table == access.table && access.id.is_none_or(|only| only == id);
-        for ((_, id), versions) in
-            from_first.take_while(|(key, _)| is_wanted(**key)).filter(|(key, _)| access.admits(key.1))
-        {
-            let has_waited = cursor.at.replace(*id) == Some(*id);
+        let wanted = from_first.take_while(move |(key, _)| is_wanted(**key));
+        wanted.map(|((_, id), versions)| (*id, versions)).filter(|(id, _)| access.admits(*id))
+    }
+
+    fn scan_by_id(&mut self, scan: &mut Scan<'_>, cursor: &mut Cursor) -> Result<(), Stop> {
+        for (id, versions) in self.range(scan.access, cursor.at) {
+            let has_waited = cursor.at.replace(id) == Some(id);
             scan.visit(versions, cursor, has_waited)?;
         }
-        let found = std::mem::take(&mut cursor.found);
-        Ok(match access.verb {
-            Verb::Select | Verb::SelectForUpdate(_) | Verb::UpdateReturning | Verb::DeleteReturning => {
-                Reply::Rows(found)
+        Ok(())
+    }
+
+    /// Finds the rows whose order matters. If there are several, it handles the other rows now.
+    fn plan(&mut self, scan: &mut Scan<'_>, keys: &[SortKey], cursor: &mut Cursor) -> Result<Order, Stop> {
+        let access = scan.access;
+        let rows: Vec<&Row> =
+            self.range(access, None).filter_map(|(_, versions)| scan.row_to_order(versions)).collect();
+        if rows.len() < 2 {
+            return Ok(Order::ById);
+        }
+
+        // The first row that it gets ends such a statement, so it has few orders.
+        let any_order_max = if access.limit == Some(1) { usize::MAX } else { scan.rules.any_order_max };
+        let ordered: BTreeSet<Value> = rows.iter().map(|row| row.key()).collect();
+        let mut progress = Progress::new(rows, keys, any_order_max);
+        if access.verb == Verb::Select || scan.rules.races == Races::None {
+            progress.hurry();
+        }
+
+        for (_, versions) in self.range(access, None).filter(|(id, _)| !ordered.contains(id)) {
+            scan.visit(versions, cursor, false)?;
+        }
+        Ok(Order::RowByRow(progress))
+    }
+
+    fn take_row_by_row(
+        &mut self,
+        scan: &mut Scan<'_>,
+        progress: &mut Progress,
+        cursor: &mut Cursor,
+    ) -> Result<(), Stop> {
+        loop {
+            // The order of the rows that are written must not tell states apart.
+            if !scan.access.verb.returns_rows() {
+                progress.written += std::mem::take(&mut cursor.found).len() as u32;
             }
-            _ => found.len().try_into().map_or(Reply::LargeCount(found.len() as u32), Reply::Count),
-        })
+            if scan.is_complete(cursor) {
+                return Ok(());
+            }
+
+            let Some(id) = progress.row()? else { return Ok(()) };
+            let has_waited = cursor.at.replace(id) == Some(id);
+            if let Some(versions) = self.0.get_mut(&(scan.access.table, id)) {
+                scan.visit(versions, cursor, has_waited)?;
+            }
+            cursor.at = None;
+            progress.end_row();
+        }
     }
 
     /// Ends the transaction of a session. It gets this name, or is rolled back.
@@ -211,32 +258,34 @@ impl Tables {
 }
 
 /// A statement at work.
-struct Scan<'a, 'f> {
-    viewer: Viewer,
-    access: &'a Access,
-    conflicts: &'a mut Conflicts,
-    functions: &'a mut Functions<'f>,
+pub(super) struct Scan<'a> {
+    pub(super) viewer: Viewer,
+    pub(super) access: &'a Access,
+    pub(super) rules: Rules,
+    pub(super) conflicts: &'a mut Conflicts,
+    pub(super) functions: &'a mut Evaluate<'a>,
+    /// See [`Pending::evaluated`](super::pending::Pending::evaluated).
+    pub(super) evaluated: &'a mut Option<Row>,
 }
 
-impl Scan<'_, '_> {
+impl Scan<'_> {
     fn is_complete(&self, cursor: &Cursor) -> bool {
         self.access.limit.is_some_and(|limit| cursor.found.len() >= limit as usize)
     }
 
-    /// Whether a row matches, and the transaction has not locked or written it yet.
-    fn needs_lock(&mut self, versions: &[Version]) -> bool {
-        versions.iter().find(|version| version.is_visible(self.viewer)).is_some_and(|version| {
-            !version.is_held_by(self.viewer.session) && self.access.matches(&version.row, self.functions)
-        })
+    /// The row of a key, if it matches, and the statement returns it or needs its lock.
+    fn row_to_order<'v>(&mut self, versions: &'v [Version]) -> Option<&'v Row> {
+        let viewer = self.viewer;
+        let mut visible = versions.iter().filter(|version| version.is_visible(viewer));
+        let matching = visible.find(|version| self.access.matches(&version.row, self.functions))?;
+        (self.access.verb.returns_rows() || !matching.is_held_by(viewer.session)).then_some(&matching.row)
     }
 
-    fn lock(&self, versions: &mut [Version]) -> Result<(), Stop> {
-        if let Some(visible) = versions.iter().position(|version| version.is_visible(self.viewer))
-            && let Some(newest) = self.newest(versions, visible)?
-        {
-            versions[newest].locked_by = Some(self.viewer.session);
+    /// Evaluates the new values before a wait, as the server does. Only functions can have other results later.
+    fn evaluate_before_wait(&mut self, old: &Row) {
+        if self.rules.races == Races::All && self.access.has_functions() && self.evaluated.is_none() {
+            *self.evaluated = Some(self.access.changed(old, self.functions));
         }
-        Ok(())
     }
 
     /// Handles the versions of one key. A transaction sees two of them if it has inserted a key whose row another one
@@ -256,7 +305,7 @@ impl Scan<'_, '_> {
             if is_row_found && self.viewer.isolation == Isolation::Serializable {
                 version.readers.insert(self.viewer.xid());
             }
-            if is_row_found && self.access.matches(&version.row, self.functions) {
+            if is_row_found && (self.evaluated.is_some() || self.access.matches(&version.row, self.functions)) {
                 cursor.found.extend(self.apply(versions, index)?);
             }
         }
@@ -264,18 +313,27 @@ impl Scan<'_, '_> {
     }
 
     /// Applies the statement to a visible version that matches. Returns the row, unless it no longer counts.
-    fn apply(&mut self, versions: &mut Vec<Version>, index: usize) -> Result<Option<Row>, Stop> {
+    fn apply(&mut self, versions: &mut Vec<Version>, visible: usize) -> Result<Option<Row>, Stop> {
         if self.access.verb == Verb::Select {
-            return Ok(Some(versions[index].row.clone()));
+            return Ok(Some(versions[visible].row.clone()));
         }
-        let Some(index) = self.newest(versions, index)? else { return Ok(None) };
+        let newest = self.newest(versions, visible);
+        if let Err(Stop::Wait(_)) = newest {
+            self.evaluate_before_wait(&versions[visible].row);
+        }
+        let newest = newest?;
+
+        // The server evaluates a row again only if another transaction has committed a new version of it.
+        let evaluated = self.evaluated.take().filter(|_| newest == Some(visible));
+        let Some(index) = newest else { return Ok(None) };
         let version = &mut versions[index];
         // The lock stays even if the newest version does not match.
         version.locked_by = Some(self.viewer.session);
-        if !self.access.matches(&version.row, self.functions) {
+        if index != visible && !self.access.matches(&version.row, self.functions) {
             return Ok(None);
         }
-        let row = self.access.changed(&version.row, self.functions);
+
+        let row = evaluated.unwrap_or_else(|| self.access.changed(&version.row, self.functions));
         if !matches!(self.access.verb, Verb::SelectForUpdate(_)) {
             version.readers.remove(&self.viewer.xid());
             self.conflicts.write(self.viewer, version.readers.iter().copied())?;
@@ -314,8 +372,10 @@ impl Scan<'_, '_> {
             self.conflicts.write(viewer, [])?;
         }
         if let Some(writer) = versions.iter().filter_map(Version::writer).find(|writer| *writer != viewer.session) {
+            self.evaluate_before_wait(&Row::with_key(id));
             return Err(Stop::Wait(writer));
         }
+        let evaluated = self.evaluated.take();
         let existing = versions.last().filter(|version| version.ended.is_none());
         if let Some(existing) = existing.filter(|_| yields) {
             let is_known = viewer.isolation == Isolation::ReadCommitted || existing.is_visible(viewer);
@@ -326,7 +386,8 @@ impl Scan<'_, '_> {
             let is_caught = self.access.verb == Verb::InsertInSavepoint;
             return if is_caught { Ok(Reply::Count(0)) } else { Err(Error::UniqueViolation.into()) };
         }
-        versions.push(Version::new(self.access.changed(&Row::with_key(id), self.functions), viewer.xid(), false));
+        let row = evaluated.unwrap_or_else(|| self.access.changed(&Row::with_key(id), self.functions));
+        versions.push(Version::new(row, viewer.xid(), false));
         Ok(Reply::Count(1))
     }
 }

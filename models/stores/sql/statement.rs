@@ -129,4 +129,8 @@ plain! {
     enum Isolation { ReadCommitted, RepeatableRead, Serializable }
     enum Statement { Begin(isolation), Commit, Rollback, Rows(access), Advisory(function, key), UnlockAll }
     enum Advisory { Lock, TryLock, Unlock, TransactionLock, TryTransactionLock }
+    enum Reply {
+        Begun, Committed, RolledBack, Rows(rows), Count(count), Locked(flag), Unlocked(flag), Error(error), LargeCount(count)
+    }
+    enum Error { SerializationFailure, Deadlock, UniqueViolation, LockNotAvailable, InFailedTransaction, ActiveTransaction }
 }

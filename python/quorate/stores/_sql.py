@@ -2,27 +2,38 @@
 
 from __future__ import annotations
 
-from functools import wraps
+from functools import cache, wraps
 from types import FunctionType
 
+from .._ambient import now, now_ms
 from .._context import PROPERTY, context, refuse, suggestion
+from .._environment import settings
+from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
+from .._tasks import CancelledError
+from .._tasks.waits import current_loop, running
 from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
+from ._row_functions import at_present
+from ._row_orders import ANY_ORDER_DEFAULT, in_any_order, ranks, sort_keys
 from ._session import Session, ignored
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
     from typing import Any, TypeVar
 
     from .._types import Reply
+    from ._row_orders import SortKeys
 
     Result = TypeVar("Result")
     Row = dict[str, Any]
     Where = Row | Callable[[Row], Any] | None
 
 _LEVELS = {"read committed": "ReadCommitted", "repeatable read": "RepeatableRead", "serializable": "Serializable"}
+_ANY_ORDER_FORMER = 3
+"""The number of rows of which version 0.9 explores every order."""
+_WITHOUT_WAIT = ("skip_locked", "nowait")
 _CLAUSES = ("limit", "order_by", "returning", "for_update", "skip_locked", "nowait")
 """Keywords that look like options of a write, and are columns."""
 _indexes: list[tuple[Any, dict[Any, Any]]] = []
@@ -31,27 +42,40 @@ _indexes: list[tuple[Any, dict[Any, Any]]] = []
 
 @known
 class DatabaseError(Exception):
-    """A statement has failed. So has its transaction, whose further statements raise this."""
+    """The base of all errors. After a statement has failed, the further statements of its transaction raise this."""
 
 
 @known
 class IntegrityError(DatabaseError):
-    """23505: the primary key exists."""
+    """23505: the primary key exists. psycopg raises its subclass `UniqueViolation`."""
 
 
 @known
-class SerializationFailure(DatabaseError):
+class OperationalError(DatabaseError):
+    """The base of the errors below, as in psycopg. So it does not tell a failed `COMMIT` from a lost one."""
+
+
+@known
+class SerializationFailure(OperationalError):
     """40001: run the whole transaction again."""
 
 
 @known
-class Deadlock(DatabaseError):
-    """40P01: run the whole transaction again."""
+class Deadlock(OperationalError):
+    """40P01: run the whole transaction again. psycopg calls it `DeadlockDetected`."""
 
 
 @known
-class LockNotAvailable(DatabaseError):
+class LockNotAvailable(OperationalError):
     """55P03: `nowait` has found a locked row."""
+
+
+@known
+class BrokenConnection(OperationalError, ConnectionError):
+    """The statement or the `COMMIT` may have taken effect, or may do so later.
+
+    psycopg raises an `OperationalError` that is no `ConnectionError`, and sets `broken` of the connection.
+    """
 
 
 @form
@@ -72,27 +96,35 @@ def _function(use: str, function: Any) -> Any:
 
 
 def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = None, limit: int | None = None) -> Any:
-    """A statement on rows, as the store reads it."""
+    """A statement on rows, as the store reads it. With `...` for `id` it is on all rows."""
     if not (where is None or callable(where) or isinstance(where, dict)) or callable(id) or isinstance(id, dict):
         refuse("after the table comes the `id` of a row, and then `where`: a dict, or a function of the row")
     equal, test = (where, None) if isinstance(where, dict) else ({}, where and _function("where", where))
+    if id is None and not settings.has_former_orders():
+        equal = {**dict(dict.items(equal)), "id": None}  # Like `id = NULL`, this matches no row.
+
     values = {name: it for name, it in dict.items(columns or {}) if not callable(it)}
     computed = {name: _function("set", it) for name, it in dict.items(columns or {}) if callable(it)}
-    return "Rows", verb, table, id, equal, test, values, computed, limit
+    return "Rows", verb, table, None if id is ... else id, equal, test, values, computed, limit
 
 
-def _key(id: Any, where: Where) -> Any:
-    """The key of a write, or None for all rows. A None that is given may be a NULL, which matches no row."""
-    if id is None and where is None:
-        caveat("warning", "a write with `id=None` applies to all rows; `id = NULL` would match none, so leave `id` out")
-    elif id is None:
-        caveat("warning", "a write with `id=None` applies to all rows that match `where`; `id = NULL` would match none")
-    return None if id is ... else id
+def _options(on: Any) -> type[Sql]:
+    """The class of the database, which has the options of `one`."""
+    db = on.db if isinstance(on, _OnSession) else on
+    return db._role if type(db) is Ref else type(db)
+
+
+@cache
+def _observers() -> str:
+    """What in the model can notice a single write before its commit. Only then is that commit a step of its own."""
+    has_level = any(name == "transaction" and count for name, count in mentions.commands)
+    if has_level or "level" in mentions.keywords or mentions.texts & {"repeatable read", "serializable"}:
+        return "OfWrites"
+    return "OfLocks" if any(it in mentions.keywords or it in mentions.texts for it in _WITHOUT_WAIT) else "None"
 
 
 def _warn_of_clauses(on: Any, table: str, columns: Any) -> None:
-    db = on.db if type(on) is Transaction else on
-    first = (db._role if type(db) is Ref else db)._first_stored or {}
+    first = _options(on)._first_stored or {}
     for name in filter(columns.__contains__, _CLAUSES):
         if not any(key[0] == table and name in row for key, row in dict.items(first)):
             caveat("warning", f"`{name}=` sets a column of that name, since a write has no such option")
@@ -111,16 +143,30 @@ def _index(rows: Encoded) -> dict[Any, Any]:
 def _select(for_update: bool, skip_locked: bool, nowait: bool) -> Any:
     if skip_locked + nowait > bool(for_update):
         refuse("`skip_locked` and `nowait` exclude each other, and need `for_update=True`")
+    if (skip_locked or nowait) and _observers() == "None":
+        refuse("write `skip_locked=` or `nowait=` by its name, so that the check knows of it")
     waiting = "SkipLocked" if skip_locked else "NoWait" if nowait else "Wait"
     return ("SelectForUpdate", (waiting,)) if for_update else ("Select",)
 
 
 def _run(on: Any, its_form: Callable[..., Result], statement: Any) -> Reply[Result]:
-    if type(on) is not Transaction:
+    if not isinstance(on, _OnSession):
         return command(on, its_form, statement)
     if on.session is None:
         refuse("a transaction runs in `async with db.transaction() as tx`")
     return on.session.call(its_form, statement)  # type: ignore[return-value]
+
+
+async def _select_in_any_order(on: Any, statement: Any, keys: SortKeys, limit: int | None) -> list[Row]:
+    return await in_any_order(await _run(on, as_list, statement), keys, limit, _options(on)._any_order)
+
+
+def _select_in_method(db: Any, statement: Any, keys: SortKeys, limit: int | None) -> Any:
+    """A method runs in one step, so it cannot choose."""
+    rows: Any = _run(db, as_list, statement)
+    if len(ranks(rows, keys)) < len(rows):
+        caveat("fixed-order", "other orders of the result of a `select` in a method of `Sql`; add `order_by=`")
+    return rows[:limit]
 
 
 def _atomic(method: Any) -> Any:
@@ -141,15 +187,16 @@ def _atomic(method: Any) -> Any:
 
 
 class Statements:
-    """`where` is a dict of the values that columns must have, in which None is `IS NULL`, or a function of the row."""
+    """`where` is a dict of the values that columns must have, in which None is `IS NULL`, or a function of the row.
+
+    An `id` of None matches no row.
+    """
 
     @local
     def get(
         self, table: str, id: Any, for_update: bool = False, *, skip_locked: bool = False, nowait: bool = False
     ) -> Reply[Row | None]:
         """The row with this primary key, or None."""
-        if id is None:
-            refuse("a primary key cannot be None")
         if context.phase is PROPERTY:
             return Sql.row(self, table, id)  # type: ignore[arg-type, return-value]
         return _run(self, _only_row, _rows(_select(for_update, skip_locked, nowait), table, id))
@@ -161,16 +208,33 @@ class Statements:
         where: Where = None,
         for_update: bool = False,
         *,
+        order_by: str | tuple[str, ...] = (),
         limit: int | None = None,
         skip_locked: bool = False,
         nowait: bool = False,
     ) -> Reply[list[Row]]:
-        """The rows that match, in the order of `id`."""
-        return _run(self, as_list, _rows(_select(for_update, skip_locked, nowait), table, None, where, None, limit))
+        """The rows that match. `order_by` names columns, with a `-` before a descending one: `("-priority", "id")`.
+
+        Rows that are equal in those come in [any order](stores.md#the-order-of-rows). A property gets them by `id`.
+        """
+        verb = _select(for_update, skip_locked, nowait)
+        keys = sort_keys(order_by)
+        is_left_to_store = (
+            for_update
+            or any(column == "id" for column, _ in keys)
+            or not (limit is None or type(limit) is int and limit > 0)
+            or context.phase is PROPERTY
+            or settings.has_former_orders()
+        )
+        if is_left_to_store:
+            return _run(self, as_list, (*_rows(verb, table, ..., where, None, limit), *keys))
+
+        select = _select_in_method if isinstance(self, Store) else _select_in_any_order
+        return select(self, (*_rows(verb, table, ..., where), *keys), keys, limit)  # type: ignore[return-value]
 
     @local
     def insert(self, table: str, /, id: Any, **columns: Any) -> Reply[None]:
-        """Raises `IntegrityError` if the key exists."""
+        """Raises `IntegrityError` if the key exists. That fails the transaction, unless it has `savepoints`."""
         verb = "InsertInSavepoint" if type(self) is Transaction and self.savepoints else "Insert"
         return _run(self, _inserted, _rows((verb,), table, id, None, columns))
 
@@ -188,34 +252,81 @@ class Statements:
         if not columns:
             refuse("an update needs a column to set, as in `update(table, id, state='done')`")
         _warn_of_clauses(self, table, columns)
-        return _run(self, number, _rows(("Update",), table, _key(id, where), where, columns))
+        return _run(self, number, _rows(("Update",), table, id, where, columns))
 
     @local
     def delete(self, table: str, id: Any = ..., where: Where = None) -> Reply[int]:
         """The number of rows."""
-        return _run(self, number, _rows(("Delete",), table, _key(id, where), where))
+        return _run(self, number, _rows(("Delete",), table, id, where))
+
+
+class _Backend(Session):
+    """A session that knows when its connection is lost."""
+
+    async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
+        try:
+            return await Session.call(self, its_form, request, *arguments, opens=opens)
+        except ConnectionError:
+            self.is_open = False
+            raise
+
+
+class _OnSession:
+    """Its statements share one session."""
+
+    db: Any
+    session: Session | None
 
 
 @incomplete
-class Transaction(Statements):
-    """The block commits at its end, and rolls back after an exception."""
+class Transaction(Statements, _OnSession):
+    """The block commits at its end, and rolls back after an exception.
+
+    As in psycopg, it ends without a commit and without an error if it has caught the error of one of its statements.
+    """
+
+    _connection: Connection | None = None
 
     def __init__(self, db: Any, level: str, savepoints: bool) -> None:
+        if level not in _LEVELS:
+            refuse(f"the level is one of {', '.join(_LEVELS)}{suggestion(str(level), _LEVELS)}")
+        if level != "read committed" and _observers() != "OfWrites":
+            refuse(f'write the level as `transaction("{level}")`, so that the check knows of it')
         self.db, self.level, self.savepoints = db, level, savepoints
-        self.session: Session | None = None
+        self.session = None
 
     async def __aenter__(self) -> Transaction:
-        self.session = Session(self.db)
-        await self.session.call(ignored, ("Begin", (_LEVELS[self.level],)), opens="once")
+        begin = "Begin", (_LEVELS[self.level],)
+        if self._connection is None:
+            self.session = Session(self.db) if settings.has_former_orders() else _Backend(self.db)
+            await self.session.call(ignored, begin, opens="once")
+            return self
+
+        if self._connection._is_in_transaction:
+            refuse("a connection begins a transaction inside another, and the model has no such savepoints")
+        self.session = self._connection.session
+        await self.session.call(ignored, begin)
+        self._connection._is_in_transaction = True
         return self
 
     async def __aexit__(self, kind: Any, *_: Any) -> None:
         assert self.session is not None
-        if kind is None:
+        if self._connection is not None:
+            self._connection._is_in_transaction = False
+
+        is_former = settings.has_former_orders()
+        if kind is None and (self.session.is_open or is_former):
             await self.session.call(ignored, ("Commit",))
         elif self.session.is_open:
-            await self.session.call(ignored, ("Rollback",), opens=None)
-        self.session.is_open = False
+            try:
+                await self.session.call(ignored, ("Rollback",), opens="never" if self._connection else None)
+            except ConnectionError:
+                # psycopg raises the exception of the block instead.
+                if is_former:
+                    raise
+
+        if self._connection is None:
+            self.session.is_open = False
 
     @local
     def advisory_lock(self, key: int) -> Reply[bool]:
@@ -228,6 +339,79 @@ class Transaction(Statements):
         return _run(self, flag, ("Advisory", ("TryTransactionLock",), _advisory_key(key)))
 
 
+@incomplete
+class Connection(Statements, _OnSession):
+    """All of them fail once it is lost, and the server then releases its locks.
+
+    `async with await db.connect() as conn` closes it at the end of the block.
+    """
+
+    session: Session
+
+    def __init__(self, db: Any, purpose: str) -> None:
+        self.db = db
+        self.session = _Backend(db, purpose)
+        self._is_in_transaction = False
+
+    async def __aenter__(self) -> Connection:
+        return self
+
+    async def __aexit__(self, *_: Any) -> None:
+        await self.close()
+
+    @local
+    def transaction(self, level: str = "read committed", *, savepoints: bool = False) -> Transaction:
+        """A transaction on this connection."""
+        transaction = Transaction(self.db, level, savepoints)
+        transaction._connection = self
+        return transaction
+
+    @local
+    def advisory_lock(self, key: int) -> Reply[bool]:
+        """`pg_advisory_lock`. The connection keeps the lock until it has unlocked as often, also over a rollback."""
+        return _run(self, flag, ("Advisory", ("Lock",), _advisory_key(key)))
+
+    @local
+    def try_advisory_lock(self, key: int) -> Reply[bool]:
+        """The same without waiting. Whether the lock was taken."""
+        return _run(self, flag, ("Advisory", ("TryLock",), _advisory_key(key)))
+
+    @local
+    def advisory_unlock(self, key: int) -> Reply[bool]:
+        """`pg_advisory_unlock`. Whether the connection had the lock."""
+        return _run(self, flag, ("Advisory", ("Unlock",), _advisory_key(key)))
+
+    @local
+    async def close(self) -> None:
+        """Ends the session, and releases its locks."""
+        if not self.session.is_open:
+            return
+        self.session.is_open = False
+        try:
+            await self.db.end_session(self.session.name)
+        except ConnectionError:
+            pass
+        except CancelledError:
+            current_loop().retire_session(self.session.name)
+            raise
+
+
+async def _connect(db: Any, purpose: str, opens: str | None) -> Connection:
+    """A request that opens a session may arrive after the client has closed that. So this one takes no lock."""
+    connection = Connection(db, purpose)
+    await connection.session.call(ignored, ("Connect",), opens=opens)
+    return connection
+
+
+async def _call_on_connection_of_task(db: Any, function: str, key: int) -> bool:
+    """Calls a function for advisory locks. Like a pool, it opens a connection in the place of a lost one."""
+    connection = dict(running.task.connections).get(db)
+    if connection is None or not connection.session.is_open:
+        connection = await _connect(db, "locks", None)
+        running.task.connections = tuple(sorted({**dict(running.task.connections), db: connection}.items()))
+    return await _run(connection, flag, ("Advisory", (function,), key))
+
+
 def _advisory_key(key: int) -> int:
     if not isinstance(key, int) or not 0 <= key <= 255:
         refuse(f"the key of an advisory lock is {key!r}; in the model it is a number from 0 to 255")
@@ -235,13 +419,22 @@ def _advisory_key(key: int) -> int:
 
 
 class Sql(Statements, Store):
-    """`Sql.one(rows={("item", 1): {"version": 0}})`. A statement outside a transaction commits at once."""
+    """`Sql.one(rows={("item", 1): {"version": 0}})`. A statement outside a transaction commits by itself.
+
+    `any_order` bounds the [orders of rows](stores.md#the-order-of-rows), and `atomic_methods` allows
+    [methods with several statements](stores.md#scripts).
+    """
 
     _kind = "sql"
     _shown_as = {"stored": "rows"}
     _is_connected = True
     _calls_functions = True
-    _method_caveat = "a method runs several statements in one step, so the races of a stored procedure are not explored"
+    _any_order: int | None = None
+    _has_atomic_methods = False
+    _method_refusal = (
+        "a method of `Sql` runs several statements in one step, and a stored procedure does not. If nothing can come "
+        "between them, as under a lock on the table, write `one(atomic_methods=True)`. Otherwise use `db.transaction()`"
+    )
 
     def __init_subclass__(cls) -> None:
         for name, method in list(vars(cls).items()):
@@ -250,7 +443,10 @@ class Sql(Statements, Store):
         super().__init_subclass__()
 
     @classmethod
-    def _configure(cls, rows: Any = None) -> dict[str, Any]:
+    def _configure(cls, rows: Any = None, any_order: int | None = None, atomic_methods: bool = False) -> dict[str, Any]:
+        if any_order is not None and (type(any_order) is not int or not 1 <= any_order <= 8):
+            refuse(f"`any_order` is a number of rows from 1 to 8, not {any_order!r}")
+
         first = {}
         for key, row in dict.items(rows or {}):
             if type(key) is not tuple or len(key) != 2 or not isinstance(row, dict) or row.get("id", key[1]) != key[1]:
@@ -258,7 +454,25 @@ class Sql(Statements, Store):
             if key[1] is None:
                 refuse("a primary key cannot be None")
             first[key] = dict(dict.items(row))
-        return {"_first_stored": first}
+        methods = {"_has_atomic_methods": True, "_method_refusal": None} if atomic_methods else {}
+        return {"_first_stored": first, "_any_order": any_order, **methods}
+
+    @classmethod
+    def _lost(cls, message: str) -> Exception:
+        return ConnectionError(message) if settings.has_former_orders() else BrokenConnection(message)
+
+    def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
+        if settings.has_former_orders():
+            return super()._ask_about_contents({**question, "atomic_methods": True, "any_order": _ANY_ORDER_FORMER})
+
+        rules = {
+            "observers": {"#tuple": [_observers()]},
+            "any_order": self._any_order or ANY_ORDER_DEFAULT,
+            "is_any_order_stated": self._any_order is not None,
+            "atomic_methods": self._has_atomic_methods,
+            "ticks": running.loop.ticks if settings.last_tick() else None,
+        }
+        return super()._ask_about_contents({**question, **rules})
 
     @classmethod
     def _for_label(cls, statement: Any) -> Any:
@@ -266,14 +480,9 @@ class Sql(Statements, Store):
 
         if statement[0] != "Rows":
             return statement
-        *start, test, values, computed, limit = statement
-        return (
-            *start,
-            test and source(test[1]),
-            values,
-            {name: source(it[1]) for name, it in dict.items(computed)},
-            limit,
-        )
+        *start, test, values, computed = statement[:8]
+        sources = {name: source(it[1]) for name, it in dict.items(computed)}
+        return *start, test and source(test[1]), values, sources, *statement[8:]
 
     @property
     def rows(self) -> dict[tuple[str, Any], Row]:
@@ -287,8 +496,37 @@ class Sql(Statements, Store):
         return self.rows.get((table, id))
 
     @local
-    def transaction(self, level: str = "read committed", *, savepoints: bool = True) -> Transaction:
-        """For `async with`. With `savepoints`, each insert has one, so the transaction survives a duplicate key."""
-        if level not in _LEVELS:
-            refuse(f"the level is one of {', '.join(_LEVELS)}{suggestion(str(level), _LEVELS)}")
-        return Transaction(only_remote(self, "transaction"), level, savepoints)
+    def transaction(self, level: str = "read committed", *, savepoints: bool | None = None) -> Transaction:
+        """For `async with`. With `savepoints=True` each insert has one, so the transaction survives a duplicate key."""
+        has_savepoints = settings.has_former_orders() if savepoints is None else savepoints
+        return Transaction(only_remote(self, "transaction"), level, has_savepoints)
+
+    @local
+    def connect(self) -> Awaitable[Connection]:
+        """Opens a connection of its own, for the locks of a session and the statements that they protect."""
+        return _connect(only_remote(self, "connect"), "connection", "again")
+
+    @local
+    def advisory_lock(self, key: int) -> Awaitable[bool]:
+        """`pg_advisory_lock`, on a connection that this task keeps for its locks. Other statements do not use that."""
+        return _call_on_connection_of_task(only_remote(self, "advisory_lock"), "Lock", _advisory_key(key))
+
+    @local
+    def try_advisory_lock(self, key: int) -> Awaitable[bool]:
+        """The same without waiting. Whether the lock was taken."""
+        return _call_on_connection_of_task(only_remote(self, "try_advisory_lock"), "TryLock", _advisory_key(key))
+
+    @local
+    def advisory_unlock(self, key: int) -> Awaitable[bool]:
+        """`pg_advisory_unlock`. Whether this task had the lock."""
+        return _call_on_connection_of_task(only_remote(self, "advisory_unlock"), "Unlock", _advisory_key(key))
+
+    @local
+    def clock_timestamp(self) -> int:
+        """In a function of a row: the database's present time in seconds. `now()` is the transaction's start."""
+        return at_present(now)
+
+    @local
+    def clock_timestamp_ms(self) -> int:
+        """The same in milliseconds."""
+        return at_present(now_ms)

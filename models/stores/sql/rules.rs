@@ -1,0 +1,48 @@
+//! How closely a [`Database`](super::Database) follows the races inside its server.
+//!
+//! A race needs a caller that chooses among [steps](super::steps), which only models in Python have.
+
+#![cfg_attr(not(feature = "python"), allow(dead_code, reason = "only models in Python have races"))]
+
+use crate::plain::plain;
+
+/// The settings of one call.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Rules {
+    pub(crate) races: Races,
+    pub(crate) observers: Observers,
+    /// Up to this many rows of a statement, every order is explored.
+    pub(crate) any_order_max: usize,
+    /// The time of the server, if it has a clock.
+    pub(crate) ticks: Option<u32>,
+}
+
+/// What can happen in more than one way.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Races {
+    /// A statement runs until it ends or waits.
+    #[default]
+    None,
+    /// A write locks its rows one by one. The files of version 0.9 have these rules.
+    OfWrites,
+    /// So does `SELECT FOR UPDATE`. Waiting statements race, a deadlock has any victim, and locks on whole tables may
+    /// fail a serializable transaction.
+    All,
+}
+
+/// The statements of a model that can notice a single statement between its writes and its commit.
+///
+/// Any other statement waits for the commit or ignores the writes, as if it had come later or earlier.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Observers {
+    #[default]
+    None,
+    /// `SKIP LOCKED` and `NOWAIT` notice a locked row.
+    OfLocks,
+    /// A transaction that keeps its snapshot fails after the wait, also at a new row.
+    OfWrites,
+}
+
+plain! {
+    enum Observers { None, OfLocks, OfWrites }
+}
