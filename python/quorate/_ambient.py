@@ -2,65 +2,111 @@
 
 from __future__ import annotations
 
+from itertools import permutations
+
 from ._context import HANDLER, Cut, context, emit, refuse
 from ._environment import hidden_reading, settings
 from ._mentions import mentions
 from ._tasks.waits import current_loop, running
-from ._values import known
+from ._tokens import OTHER_ORDERS, has_unranked_text, token_texts
+from ._values import encode, known
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-_ORDERING = ("heappush", "insort", "max", "min", "sort", "sorted")
-"""The functions by which a model may put the texts of tokens in order."""
+RANKS = "~ranks"
+"""The field of an option with the ranks of a node's tokens, and the key of that choice."""
+_RANKS_MAX = 3
 
 
 @known
 class UniqueToken(tuple):  # type: ignore[type-arg]
-    """Stands for a random value such as a UUID. It can only be compared for equality."""
+    """Stands for a random value such as a UUID. It can be compared for equality, and its text has an order too."""
 
     __slots__ = ()
-    _fields = ("node", "restarts", "number")
+    _fields: tuple[str, ...] = ("node", "restarts", "number")
     node = property(lambda self: self[0], doc="The node that has made it, for properties.")
     restarts = property(lambda self: self[1])
     number = property(lambda self: self[2])
 
     def __repr__(self) -> str:
-        return f"{self.node}#{self.restarts}.{self.number}" if self.restarts else f"{self.node}#{self.number}"
+        return f"{self.node}{self._count()}"
 
     def __str__(self) -> str:
-        note_order(is_used=any(map(mentions.has_name, _ORDERING)))
-        return repr(self)
+        return (
+            repr(self) if settings.has_former_orders() else token_texts.text("", self.node._name, self._count() + ">")
+        )
 
     def __lt__(self, other: Any) -> bool:
         refuse("unique tokens have no order, like random values; use a counter of a store, or `sorted(key=str)`")
 
     __le__ = __gt__ = __ge__ = __lt__
 
+    def _count(self) -> str:
+        return f"#{self.restarts}.{self.number}" if self.restarts else f"#{self.number}"
 
-def note_order(is_used: bool) -> None:
-    """Tokens get one fixed order as texts, and as the keys of a store."""
-    kind = "fixed-order" if is_used else "not-explored"
-    effect = ["caveat", kind, "other orders of the keys or texts that are made of unique tokens"]
-    if context.phase is HANDLER and effect not in context.effects:
+
+@known
+class OrderedToken(UniqueToken):
+    """A token with a rank. A store orders the fields of a key by their names, so that of the rank is the first."""
+
+    __slots__ = ()
+    _fields = (*UniqueToken._fields, "draw")
+    draw = property(lambda self: self[3])
+
+    def __str__(self) -> str:
+        return token_texts.text(f"{self.draw}~", self.node._name, self._count() + ">")
+
+
+def note_order(keys: list[Any]) -> None:
+    """A store has listed these keys in their order."""
+    effect = ["caveat", "fixed-order", OTHER_ORDERS]
+    is_arbitrary = len(keys) > 1 and any(map(_has_unranked_token, keys))
+    if is_arbitrary and context.phase is HANDLER and effect not in context.effects:
         emit(*effect)
 
 
-def has_token(key: Any) -> bool:
-    return type(key) is UniqueToken or type(key) is tuple and any(map(has_token, key))
+def _has_unranked_token(key: Any) -> bool:
+    if type(key) is str:
+        return has_unranked_text(key)
+    return type(key) is UniqueToken or type(key) is tuple and any(map(_has_unranked_token, key))
 
 
-def unique_token() -> UniqueToken:
+def unique_token(*, ordered: bool = False) -> UniqueToken:
     """A value that no other call returns, on any node and after any crash. Symmetry renames it with its node.
 
-    A loop that takes a new one in each turn must be bounded.
+    A loop that takes a new one in each turn must be bounded. With `ordered`, every order of up to three tokens is
+    explored. That is so by itself in a model that compares a `str(...)` by `<` or `>`, or has `key=str`.
     """
     loop = current_loop()
     if not settings.has_tokens:
         refuse("call `unique_token()` by its name, so that the check knows of it")
     loop.tokens += 1
-    return UniqueToken((running.node.me, loop.restarts, loop.tokens))
+    token = running.node.me, loop.restarts, loop.tokens
+    if not (loop.ranks and (ordered or mentions.compares_texts)):
+        return UniqueToken(token)
+
+    # A message may come before the choice. Its step has the first ranks, and the other runs have the choice first.
+    emit("choose", RANKS, [])
+    rank, loop.ranks = loop.ranks[0], loop.ranks[1:]
+    return OrderedToken((*token, rank))
+
+
+def offer_ranks(node: Any, loop: Any) -> bool:
+    """Lets a node that starts choose the ranks of its tokens. Returns whether it has a choice."""
+    is_wanted = settings.has_tokens and (mentions.compares_texts or "ordered" in mentions.keywords)
+    if not is_wanted or loop.restarts or settings.has_former_orders():
+        return False
+    makers = [it for it in context.nodes if "unique_token" in mentions.names_in(it._role)]
+    if node.me not in makers or len(makers) > _RANKS_MAX:
+        return False
+
+    # With more ranked tokens than ranks, some orders would be missing.
+    options = permutations(range(_RANKS_MAX)) if len(makers) == 1 else [(it,) for it in range(len(makers))]
+    loop.ranks, *others = options
+    emit("choose", RANKS, [{"Ranks": {RANKS: encode(it)}} for it in (loop.ranks, *others)])
+    return True
 
 
 def now_ms() -> int:

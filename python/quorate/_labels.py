@@ -10,8 +10,8 @@ from ._environment import NOTICE
 from ._history import kinds
 from ._nodes import RETURN, SAVE_ENDS, labels, parameters
 from ._tasks.calls import HANG_UP
-from ._tasks.retries import GIVE_UP
 from ._tasks.names import MAIN, shown
+from ._tasks.retries import GIVE_UP
 from ._tasks.task import key_of
 from ._values import decode, decode_error
 

@@ -37,6 +37,8 @@ class Mentions:
         """Whether it awaits anything but a choice, a sleep or a condition."""
         self.uses_order_of_children = False
         """Whether it may depend on the order of a result of `get_children`."""
+        self.compares_texts = False
+        """Whether it plainly orders the texts of values: `str(a) < b`, or `key=str`."""
         self.scopes: dict[str, dict[str, Any]] = {}
         """The globals of each file."""
         self.globals: dict[str, set[str]] = {}
@@ -70,6 +72,15 @@ class Mentions:
                     found.append(it)
         return found
 
+    def names_in(self, role: Any) -> set[str]:
+        """The global variables and the attributes that the code of a role may use. For a global, also its own name."""
+        names: set[str] = set()
+        for value in self.globals_of(role):
+            if isinstance(value, FunctionType):
+                names.add(value.__name__)
+                names |= _all_names(value.__code__) if value.__code__.co_filename in self.scopes else set()
+        return names
+
     def may_read(self, attribute: str) -> bool:
         return "getattr" in self.names or any(name == attribute for _, name in self.attributes)
 
@@ -89,6 +100,10 @@ def global_names(code: CodeType) -> set[str]:
     """The global variables that this code or its inner functions read."""
     own = {it.argval for it in dis.get_instructions(code) if it.opname in ("LOAD_GLOBAL", "LOAD_NAME")}
     return own.union(*(global_names(it) for it in code.co_consts if type(it) is CodeType))
+
+
+def _all_names(code: CodeType) -> set[str]:
+    return set(code.co_names).union(*(_all_names(it) for it in code.co_consts if type(it) is CodeType))
 
 
 def is_of_library(value: Any, *names: str) -> bool:

@@ -200,6 +200,7 @@ class _Rewriter(ast.NodeTransformer):
         elif isinstance(node.func, ast.Attribute):
             self.mentions.commands.add((name, len(node.args)))
         self.mentions.keywords.update(it.arg for it in node.keywords if it.arg)
+        self.mentions.compares_texts |= any(it.arg == "key" and _name(it.value) == "str" for it in node.keywords)
         first, unit = _DURATIONS.get(name) or _ONE_DURATION.get(name, (len(node.args), 0))
         found = [(it, unit) for it in node.args[first : first + 1 if name in _ONE_DURATION else None]]
         found += [(it.value, unit) for it in node.keywords if it.arg == "time"]
@@ -226,6 +227,9 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Compare(self, node: Any) -> Any:
         self.generic_visit(node)
+        if any(isinstance(it, ast.Lt | ast.LtE | ast.Gt | ast.GtE) for it in node.ops):
+            operands = (node.left, *node.comparators)
+            self.mentions.compares_texts |= any(type(it) is ast.Call and _name(it.func) == "str" for it in operands)
         if isinstance(node.ops[0], ast.Is | ast.IsNot):
             node.left = _used(node.left)
         return node

@@ -10,6 +10,7 @@ from ._codes import code_numbers, codes
 from ._context import LOADING, context, refuse, suggestion
 from ._frames import Awaitable
 from ._order import Dict, FrozenSet, Set, items_of
+from ._tokens import decode_text, encode_text, is_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -217,7 +218,9 @@ def is_value_class(kind: type) -> bool:
 def encode(value: Any, seen: set[int] | None = None) -> Any:
     """For a state, `seen` has its mutable parts so far. After decoding, a shared one would be two."""
     kind = type(value)
-    if value is None or kind is str or kind is bool:
+    if kind is str:
+        return encode_text(value)
+    if value is None or kind is bool:
         return value
     if kind is int:
         return value if -(2**63) <= value < 2**63 else refuse("a number has more than 64 bits")
@@ -351,6 +354,8 @@ def decode(value: Any) -> Any:
         return unordered
     if tag == "~opaque":
         return Opaque(items)
+    if is_text(tag, items):
+        return decode_text(items)
     return _decode_object(items) if any(key[0] == "~" for key in items) else _decode_instance(tag, items)
 
 

@@ -123,7 +123,7 @@ class NothingTested(Specs):
 class ChosenOmissions(StoreCase, Specs):
     def children(self, use):
         body = f'names = await store.get_children("/")\nassert {use}'
-        self.script('stores.ZooKeeper.one(nodes={"/a": 1, "/b": 2})', body)
+        self.script('stores.ZooKeeper.one(nodes={f"/{it}": 1 for it in "abdef"})', body)
 
     def test_a_proof_with_one_of_several_orders_must_be_accepted(self):
         self.children('names[0] != "c"')
@@ -137,7 +137,7 @@ class ChosenOmissions(StoreCase, Specs):
         self.assertEqual((caveat["word"], caveat["omission"], caveat["unaccepted"]), ("fixed-order", "chosen", True))
 
     def test_code_that_ignores_the_order_passes(self):
-        self.children('sorted(it for it in names)[0] == min(names) and "a" in names and len(names) == 2')
+        self.children('sorted(it for it in names)[0] == min(names) and "a" in names and len(names) == 5')
         self.assertNotIn("get_children", self.quorate("check model.py", 0))
 
     def test_a_counterexample_needs_no_acceptance(self):
@@ -147,7 +147,7 @@ class ChosenOmissions(StoreCase, Specs):
         self.quorate("check spec.toml", 0)
 
     def test_sorting_the_texts_of_tokens_takes_one_order(self):
-        self.script("stores.Redis.one()", "assert sorted([unique_token(), unique_token()], key=str)")
+        self.script("stores.Redis.one()", "assert sorted([f'a{unique_token()}', f'a{unique_token()}'])[0][-2] == '1'")
         self.quorate("check model.py", 3, "[fixed-order]")
         self.script("stores.Redis.one()", 'await store.set(f"job-{unique_token()}", 1)')
         self.quorate("check model.py", 0)

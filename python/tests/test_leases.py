@@ -23,16 +23,14 @@ LEADERS = """
     def key_has_owner(): return all(it.value.leads for it in etcd.keys.values())
 """
 RENEWING = """
-    from contextlib import suppress
     from quorate import stores
     class Client(Node):
         losses = 0
         async def run(self):
             while True:
                 lease = await etcd.grant(2)
-                with suppress(stores.LeaseNotFound):
-                    while True:
-                        await etcd.keep_alive(lease)
+                while (await etcd.keep_alive(lease))[0].TTL:
+                    pass
                 self.losses += 1
     etcd, client = stores.Etcd.one(expiries={expiries}), Client.one()
     @always

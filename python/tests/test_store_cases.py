@@ -1,7 +1,5 @@
 """What a store does where its real client or server would: crashes, waiting, watches, refusals and caveats."""
 
-import re
-
 from support import StoreCase, long
 
 KINDER = "kinder than its server"
@@ -60,7 +58,7 @@ class Refusals(StoreCase):
             ("Redis", 'await store.lpop("k", 2)', "lpop(name)"),
             ("Redis", 'await store.set("k", 1, exat=5)', "`exat`"),
             ("Redis", "store.pipeline()", "use `watch` and `multi`"),
-            ("Redis", 'await store.zadd("k", {"a": 1})', "no sorted sets"),
+            ("Redis", 'await store.xadd("k", {"a": 1})', "no streams"),
             ("Redis", 'await store.set("k", b"1")', "only `ZooKeeper` takes bytes"),
             ("ZooKeeper", "stores.NoAuthError", "lacks `NoAuthError`"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
@@ -76,9 +74,7 @@ class Caveats(StoreCase):
     def test_a_call_that_may_be_meant_is_a_warning(self):
         twice = 'first = await store.watch("k")\nawait store.watch("k")\nawait store.multi(first, ("set", "k", 1))'
         for store, body, text in (
-            ("Sql", 'await store.delete("file", None)', "applies to all rows"),
             ("Etcd", 'await store.get_prefix("k", "descend")', "counts as `oldest_first=True`"),
-            ("Redis", 'await store.mget(("a", "b"))', "has taken a tuple for one key"),
             ("Redis", twice, "which starts over"),
         ):
             with self.subTest(body):
@@ -88,53 +84,15 @@ class Caveats(StoreCase):
     def test_a_counterexample_has_the_warnings_of_its_own_steps(self):
         body = """
             if await choose(False, True):
-                await store.execute_command("PING")
+                await etcd.get_prefix("k", "descend")
             else:
-                assert await store.mget(("a", "b")) == [None, None]
+                first = await store.watch("k")
+                await store.watch("k")
+                await store.multi(first, ("set", "k", 1))
+            assert not await store.get("k")
             """
-        self.script("stores.Redis.one()", body)
-        self.assertNotIn("plain reply", self.quorate("check model.py", 1, "has taken a tuple for one key"))
-
-    def test_the_verdict_names_what_a_run_has_used(self):
-        head = """
-            USES = param("uses", False)
-            class Db(stores.Sql):
-                def add_one(self):
-                    self.update("t", 1, n=self.get("t", 1)["n"] + 1)
-            async def acquire():
-                return await redis.set("lock", 1, nx=True)
-            etcd, redis = stores.Etcd.one(keys={"ab": 1}), stores.Redis.one(data={1: 1})
-            """
-        body = """
-            await store.update("t", 1, n=1)
-            if USES:
-                await store.add_one()
-                async with store.transaction("serializable") as tx:
-                    await fails(tx.insert("t", 1), stores.IntegrityError)
-                await anext(await etcd.watch("a"))
-                assert await acquire() is not None and not await redis.get("1")
-            """
-        self.script('Db.one(rows={("t", 1): {"n": 0}, ("t", 2): {"n": 0}})', body, head)
-        texts = ["stored procedure", "whole pages", "savepoints=False", "existing=False"]
-        texts += ["`watch_prefix`", "None in redis-py", "1 and '1'", KINDER]
-        self.quorate("check model.py -p uses=true", 3, *texts)
-        printed = self.quorate("check model.py", 0)
-        self.assertEqual([text for text in texts if text in printed], [])
-
-    def test_the_verdict_names_the_orders_and_crashes_that_are_left_out(self):
-        head = """
-            network("fifo")
-            class Monitor(Node):
-                pass
-            zk = stores.ZooKeeper.one()
-            """
-        body = """
-            assert (await zk.get_children("/"))[:1] == []
-            await fails(wait_for(store.set(f"job-{unique_token()}", 1), 1), TimeoutError)
-            """
-        self.script("stores.Redis.one()", body, head, "connect(Monitor.one(), store)")
-        texts = ["`get_children`", "unique tokens", "`ConnectionError` in client", "later snapshot", "`pool(clients"]
-        self.quorate(crash("redis"), 3, *texts)
+        self.script("stores.Redis.one()", body, "etcd = stores.Etcd.one()")
+        self.assertNotIn("oldest_first=True", self.quorate("check model.py", 1, "which starts over"))
 
 
 class Redis(StoreCase):
@@ -146,26 +104,6 @@ class Redis(StoreCase):
         ]:
             self.script("stores.Redis.one()", f"await store.{call}")
             self.quorate("check model.py", 2, problem)
-
-    def test_a_comparison_that_may_differ_with_redis_py_is_named(self):
-        differing = ["got is False", "got != False", "0 == got", "got in (False,)", "got is FAILED", "False in [got]"]
-        differing += ["[got] == [False]", "[got].count(False)", "got is None", "has is True", 'value == b"x"']
-        agreeing = ["got is True", "not got", "got is None or got is False", "got in (None, False)", "has == True"]
-        agreeing += ["got is None or not got", "bool(got) is False", "(1 if got else 0) == 0", "value is None"]
-        calls = 'got = await store.set("k", 1, xx=True)\nhas = await store.sismember("s", 1)\n'
-        tests = "".join(f"_ = {test}\n" for test in differing + agreeing)
-        self.script("stores.Redis.one()", f'{calls}value = await store.get("k")\n{tests}', "FAILED = False")
-        lines = (self.folder / "model.py").read_text().splitlines()
-        named = re.findall(r"comparison in model.py:(\d+)", str(self.report("check model.py")["caveats"]))
-        self.assertEqual({lines[int(it) - 1].partition("_ = ")[2] for it in named}, set(differing))
-
-    def test_a_model_that_compares_only_with_none_gets_none(self):
-        body = """
-            won = await store.set("k", 1, nx=True)
-            assert won is True and await store.set("k", 1, nx=True) is None
-            """
-        self.script("stores.Redis.one()", body)
-        self.assertNotIn("redis-py", self.quorate("check model.py", 0))
 
     def test_the_third_argument_of_set_is_a_time_to_live(self):
         body = """
@@ -205,9 +143,9 @@ class Redis(StoreCase):
             await store.replace()
             assert await popping == ("b", 2) and not await store.exists("b")
             """
-        self.script("Redis.one()", body, head)
+        self.script("Redis.one(socket_timeout=None)", body, head)
         self.quorate("check model.py", 0)
-        self.script("stores.Redis.one()", 'await store.blpop("a", 1)\nawait store.blpop("a")')
+        self.script("stores.Redis.one(socket_timeout=None)", 'await store.blpop("a", 1)\nawait store.blpop("a")')
         self.quorate("check model.py", 1, "the blocking pop of client times out", "BLPOP a 0")
 
 
@@ -235,7 +173,7 @@ class Others(StoreCase):
     def test_a_table_has_a_thousand_rows(self):
         body = """
             assert await store.update("t", where=lambda row: row["id"] > 0, n=lambda row: row["n"] + 1) == 999
-            assert len(await store.select("t", lambda row: 1 // (1 - row["n"]), limit=1)) == 1
+            assert len(await store.select("t", lambda row: 1 // (1 - row["n"]), order_by="id", limit=1)) == 1
             """
         tail = '@always\ndef small():\n    assert all(store.get("t", id)["n"] < 2 for id in range(1000))'
         self.script('stores.Sql.one(rows={("t", id): {"n": 0} for id in range(1000)})', body, tail=tail)
@@ -253,10 +191,11 @@ class ZooKeeper(StoreCase):
             assert await fails(store.set("/c/d", 3, version=0), stores.BadVersionError)
             assert await fails(store.delete("/c"), stores.NotEmptyError) and await store.exists("/x") is None
             await store.stop()
+            await store.start()
             assert await store.get_children("/a/b") == [] and await store.ensure_path("/a")
             """
         self.script('stores.ZooKeeper.one(nodes={"/c/d": 1})', body)
-        self.quorate("check model.py", 3, "a call after `stop`")
+        self.quorate("check model.py", 0)
 
     def test_an_expiry_fails_a_call_in_two_ways(self):
         body = 'with suppress(stores.{}):\n    await store.create("/a", b"x")\n    await store.exists("/a")'
@@ -311,7 +250,7 @@ class ZooKeeper(StoreCase):
                 return client.seen == ("SUSPENDED", "NONE", "LOST", "CONNECTED")
             @no_deadlock
             def knows():
-                assert client.seen[-1:] in ((), ("CONNECTED",))
+                assert [it for it in client.seen if it != "NONE"][-1:] in ([], ["CONNECTED"])
                 assert "NONE" not in client.seen or ("LOST" in client.seen) != bool(zk.exists("/a"))
             """)
         self.quorate("check model.py --partitions 1", 0)

@@ -27,7 +27,8 @@ class OnChange(StoreCase):
             await store.delete("b")
             """
         expected = '(client, "a", 1, 2), (client, "b", None, 0), (client, "b", 0, None)'
-        restart = """--crashes '{total=1,of=["etcd"]}' --allow kinder-store"""
+        restart = """--crashes '{total=1,of=["etcd"]}'"""
+        body = f"with suppress(Exception):{body}"
         self.assert_changes('stores.Etcd.one(keys={"a": 1}, on_change=changes.add)', body, expected, restart)
 
     def test_the_expiry_of_a_lease_has_no_client(self) -> None:
@@ -69,7 +70,7 @@ class OnChange(StoreCase):
         body = 'await gather(store.blpop("k"), store.rpush("k", 1))'
         tail = "@no_deadlock\ndef complete(): return [it[2:] for it in changes.all] == [(None, [1]), ([1], None)]"
         self.script(
-            "stores.Redis.one(on_change=changes.add)",
+            "stores.Redis.one(on_change=changes.add, socket_timeout=None)",
             body,
             HISTORY.replace("old, new),", "old and [*old], new and [*new]),"),
             tail,

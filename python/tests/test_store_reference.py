@@ -78,7 +78,7 @@ def methods(variable, members):
 
 
 def section(name, variable):
-    others = classes(name.lower())
+    others = classes(name.lower()) | (classes("kazoo") if name == "ZooKeeper" else {})
     store = others.pop(name)
     bases = [others.pop(it.id) for it in store.bases if it.id in others]
     (configure,) = (it for it in store.body if getattr(it, "name", "") == "_configure")
@@ -88,6 +88,10 @@ def section(name, variable):
     if transaction := others.pop("Transaction", None):
         parts += [f"A `Transaction` has the same statements, and these. {about(transaction)}"]
         parts += methods("tx", transaction.body)
+    if name == "Sql":
+        connection = others.pop("Connection")
+        parts += [f"A `Connection` has the same statements, and these. {about(connection)}"]
+        parts += methods("conn", connection.body)
     values = []
     errors = []
     for kind in others.values():

@@ -58,7 +58,7 @@ CALLS = {
 OBSERVERS = ["on_change=None", "on_change=changes.add"]
 OPTIONS = {
     "Redis": [[f"durability='{it}'" for it in ("always", "everysec", "none")], OBSERVERS],
-    "Sql": [["rows={('t', 1): {'n': 0}}"]],
+    "Sql": [["rows={('t', 1): {'n': 0}}, atomic_methods=True"]],
     "Etcd": [["expiries=None", "expiries=0", "expiries=1"], OBSERVERS],
     "ZooKeeper": [["timeout=3"], ["expiries=0", "expiries=1"], OBSERVERS],
     "Queue": [["messages=['job']"]],
@@ -69,10 +69,10 @@ OWN_CODE = {
     "Redis": ("self.data", "self.get('k'), self.set('k', 2)"),
     # A script cannot wait, so it leaves alone the row that `transfer` locks.
     "Sql": ("self.rows", "self.delete('t', 2), self.insert('t', 2, n=2)"),
-    "Etcd": ("self.keys", "self.get('k'), self.put('k', 2)"),
-    "ZooKeeper": ("self.nodes", "self.exists('/k') or self.create('/k', 2)"),
-    "Queue": ("self.messages", "self.ack(1), self.put(2)"),
-    "Bucket": ("self.objects", "self.get('k'), self.put('k', 2)"),
+    "Etcd": ("self.keys", "self.put('k', 2)"),
+    "ZooKeeper": ("self.nodes", "self.create('/s', 2, sequence=True)"),
+    "Queue": ("self.messages", "self.put(2)"),
+    "Bucket": ("self.objects", "self.put('k', 2)"),
 }
 """For a subclass: all its contents, and some commands."""
 ENVIRONMENTS = [
@@ -209,7 +209,7 @@ class Guards(Compared):
                             return await wait_for(store.blpop("jobs"), 1)
                         except TimeoutError:
                             pass
-            store, client = stores.Redis.one(), Client.one()
+            store, client = stores.Redis.one(socket_timeout=None), Client.one()
             @always
             def empty(): return not store.data
             """

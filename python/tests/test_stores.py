@@ -21,7 +21,7 @@ class Stores(StoreCase):
             """
             for value in (1, "1", "x y", True, self.me, (self.me, 2)):
                 assert await store.set("k", value) and repr(await store.get("k")) == repr(value)
-            assert await store.set("k", 0, nx=True) is False and await store.incr("n", 5) == 5
+            assert await store.set("k", 0, nx=True) is None and await store.incr("n", 5) == 5
             assert await fails(store.incr("list"), stores.ResponseError)
             assert await store.lmove("list", "other") == 1 and await store.lrange("list", 0, -1) == [2]
             assert await store.hincrby("hash", "a") == 2 and await store.hgetall("hash") == {"a": 2}
@@ -30,6 +30,7 @@ class Stores(StoreCase):
             assert await fails(store.multi(watch, ("set", "n", 0)), stores.WatchError)
             assert await store.multi(None, ("get", "n"), ("setnx", "n", 1)) == [4, False]
             messages = await store.subscribe("news")
+            await messages.confirmed()
             assert [await store.publish("news", n) for n in (7, 8)] == [1, 1]
             assert [await anext(messages), await anext(messages)] == [7, 8]
             await messages.close()
@@ -53,7 +54,7 @@ class Stores(StoreCase):
     @long
     def test_what_a_model_lacks_cannot_be_checked(self):
         for store, call, text in (
-            ("Redis", 'execute_command("ZADD", "k", 1, "a")', "lacks the command `ZADD`"),
+            ("Redis", 'execute_command("PFADD", "k", "a")', "lacks the command `PFADD`"),
             ("Redis", 'set("k", 1, nx=True, ifeq=2)', "only one of"),
             ("Redis", 'xread("k")', "xread"),
             ("Redis", 'set("k", [1])', "use a tuple"),
@@ -79,7 +80,7 @@ class Stores(StoreCase):
                 assert bool(await store.get("u", savepoints)) == savepoints
             """,
         )
-        self.quorate("check model.py --allow kinder-store", 0)
+        self.quorate("check model.py", 0)
 
     def test_a_commit_shows_its_rows(self):
         self.script(
@@ -103,24 +104,24 @@ class Stores(StoreCase):
             await store.add(1)
             assert await fails(store.add(1), stores.IntegrityError) and (await store.get("t", 0))["n"] == 1
             """
-        self.script('Db.one(rows={("t", 0): {"n": 0}})', body, head)
-        self.quorate("check model.py --allow kinder-store", 0)
+        self.script('Db.one(rows={("t", 0): {"n": 0}}, atomic_methods=True)', body, head)
+        self.quorate("check model.py", 0)
 
     def test_etcd_has_revisions_leases_and_watches(self):
         self.script(
             'stores.Etcd.one(keys={"a/1": 1})',
             """
-            events, lease = await store.watch("a/"), await store.grant()
+            events, lease = await store.watch("a/", existing=True), await store.grant()
             assert await store.put_if_not_exists("a/0", self.me, lease) and not await store.replace("a/1", 2, 3)
             assert [it.key for it in await store.get_prefix("a/", oldest_first=True)] == ["a/1", "a/0"]
             won, [[found]] = await store.transaction([("a/1", "version", ">", 1)], [], [("get", "a/1")])
             assert not won and found == ("a/1", 1, 2, 2, 1, None)
             await store.revoke(lease)
-            assert await fails(store.keep_alive(lease), stores.LeaseNotFound)
+            assert (await store.keep_alive(lease))[0].TTL == 0
             assert [(await anext(events))[:2] for _ in range(3)] == [("a/1", 1), ("a/0", self.me), ("a/0", None)]
             """,
         )
-        self.quorate("check model.py --allow kinder-store", 0)
+        self.quorate("check model.py", 0)
 
     def test_a_bucket_has_conditional_writes(self):
         self.script(

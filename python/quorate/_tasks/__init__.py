@@ -8,7 +8,7 @@ that can continue does so in a step of its own, so that every message, timer and
 | `waits` | what suspends a task: sleeps, conditions, choices, futures |
 | `names` | the keys of tasks, and the tags of calls |
 | `calls` | calls to other nodes, and their answers |
-| `answers` | the order of the answers of a quorum |
+| `answers` | the order of the answers of a quorum, and of the children of a node of ZooKeeper |
 | `identity`, `excess` | calls where the network makes copies; calls of a loop beyond its bound |
 | `reads`, `repeats` | which calls only read; how a retry replaces one |
 | `unawaited` | answers that a node takes without decoding its tasks |

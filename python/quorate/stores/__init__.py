@@ -6,22 +6,31 @@ Other nodes await a method. A property calls it without `await`, to read. A subc
 step, like a script, and calls the others without `await`.
 """
 
-from .. import _context
-from ._bucket import Bucket, NoSuchKey, Object, PreconditionFailed
-from ._etcd import Etcd, KeyValue, LeaseNotFound, RangeResponse
+from .. import _context, _mentions
+from ._bucket import Bucket, ConditionalRequestConflict, NoSuchKey, Object, PreconditionFailed
+from ._etcd import Etcd, KeyValue, LeaseNotFound, RangeResponse, RevisionCompactedError
 from ._queue import Queue
-from ._redis import Redis, ResponseError, WatchError
-from ._session import Stream
-from ._sql import DatabaseError, Deadlock, IntegrityError, LockNotAvailable, SerializationFailure, Sql, Transaction
-
-ConnectionLoss = ConnectionError
-"""kazoo's name. It catches the lost connection of any store, and ZooKeeper's is a `KazooException` too."""
+from ._redis import Redis, ResponseError, SortedSet, WatchError
+from ._session import Stream, Subscription
+from ._sql import (
+    BrokenConnection,
+    Connection,
+    DatabaseError,
+    Deadlock,
+    IntegrityError,
+    LockNotAvailable,
+    OperationalError,
+    SerializationFailure,
+    Sql,
+    Transaction,
+)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from ._zookeeper import (
+    from ._kazoo import (
         BadVersionError,
         ConnectionClosedError,
+        ConnectionLoss,
         EventType,
         KazooException,
         KazooState,
@@ -32,9 +41,9 @@ if TYPE_CHECKING:
         SessionExpiredError,
         WatchedEvent,
         ZnodeStat,
-        ZooKeeper,
         ZookeeperError,
     )
+    from ._zookeeper import ZooKeeper
 else:
 
     def __getattr__(name):
@@ -43,14 +52,20 @@ else:
             if _context.context.phase in (_context.HANDLER, _context.PROPERTY) and not name.startswith("_"):
                 raise _context.Lacking(f"`stores` lacks `{name}`{_context.suggestion(name, __all__)}")
             raise AttributeError(f"module 'quorate.stores' has no attribute {name!r}")
-        from . import _zookeeper
+        # Without ZooKeeper, kazoo's name stands for the lost connection of any store or node.
+        if name == "ConnectionLoss" and not _mentions.mentions.has_name("ZooKeeper"):
+            return ConnectionError
+        from . import _kazoo, _zookeeper
 
-        return vars(_zookeeper)[name]
+        return vars(_zookeeper if name == "ZooKeeper" else _kazoo)[name]
 
 
 __all__ = [
     "BadVersionError",
+    "BrokenConnection",
     "Bucket",
+    "ConditionalRequestConflict",
+    "Connection",
     "ConnectionClosedError",
     "ConnectionLoss",
     "DatabaseError",
@@ -69,15 +84,19 @@ __all__ = [
     "NodeExistsError",
     "NotEmptyError",
     "Object",
+    "OperationalError",
     "PreconditionFailed",
     "Queue",
     "RangeResponse",
     "Redis",
     "ResponseError",
+    "RevisionCompactedError",
     "SerializationFailure",
     "SessionExpiredError",
+    "SortedSet",
     "Sql",
     "Stream",
+    "Subscription",
     "Transaction",
     "WatchError",
     "WatchedEvent",

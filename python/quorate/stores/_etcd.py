@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from .._ambient import has_token, note_order
+from .._ambient import note_order
 from .._context import context, refuse
 from .._environment import milliseconds, settings
 from .._mentions import mentions
-from .._nodes import action, durable, label, local
+from .._nodes import Ref, action, durable, label, local
+from .._tasks.waits import running
 from .._values import decode, encode, known
 from ._node import Store, as_is, caveat, command, form, incomplete, observed_by, only_remote
 from ._pairs import check_uses_as_pairs
@@ -17,11 +18,14 @@ from ._session import Stream, open_stream
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterable
+    from typing import ClassVar
 
     from .._types import Reply
 
 _RELATIONS = {"==": "Equal", "!=": "NotEqual", "<": "Less", ">": "Greater"}
 _TARGETS = ("value", "created", "modified", "version")
+_TTL_MAX = 9_000_000_000
+"""The longest time that etcd grants, in seconds."""
 
 
 @known
@@ -56,8 +60,30 @@ class RangeResponse(NamedTuple):
 
 
 @known
+@incomplete
+class DeleteRangeResponse(NamedTuple):
+    """`deleted` is the number of keys. The response itself is always true."""
+
+    deleted: int
+
+
+@known
+@incomplete
+class LeaseKeepAliveResponse(NamedTuple):
+    """`TTL` is the time of the lease in seconds, or 0 if it has ended."""
+
+    ID: Any
+    TTL: int
+
+
+@known
 class LeaseNotFound(Exception):
-    """The lease has expired, or was revoked."""
+    """The lease has expired, or was revoked. python-etcd3 passes on the error of gRPC for that."""
+
+
+@known
+class RevisionCompactedError(Exception):
+    """A watch begins before `compacted_revision`, which is the oldest that the server still has."""
 
 
 @form
@@ -77,8 +103,8 @@ def _only_key(reply: Any) -> KeyValue | None:
 
 @form
 def _found(reply: Any, oldest_first: bool) -> list[KeyValue]:
-    if not oldest_first and sum(has_token(key) for key, *_ in reply[2][0]) > 1:
-        note_order(is_used=True)
+    if not oldest_first:
+        note_order([key for key, *_ in reply[2][0]])
     return sorted(map(_event, reply[2][0]), key=lambda found: found.created * oldest_first)
 
 
@@ -90,6 +116,22 @@ def _response(reply: Any) -> RangeResponse:
 @form
 def _deleted(reply: Any) -> int:
     return sum(map(len, reply[2]))
+
+
+@form
+def _has_deleted(reply: Any) -> bool:
+    return _deleted(reply) > 0
+
+
+@form
+def _deletion(reply: Any) -> DeleteRangeResponse:
+    return DeleteRangeResponse(_deleted(reply))
+
+
+@form
+def _renewal(_: Any, lease: Any) -> list[LeaseKeepAliveResponse]:
+    ms = running.node._stored_part("leases").get(lease, 0)
+    return [LeaseKeepAliveResponse(lease, _TTL_MAX if ms is None else -(-ms // 1000))]
 
 
 @form
@@ -143,7 +185,54 @@ class _KeyStream(Stream):
     def _received(self, event: Any) -> None:
         _, (_, key), *_ = self.session.name[-1]
         if type(key) is str and event.key != key:
-            caveat("warning", "`watch` has reported a longer key, unlike that of python-etcd3; use `watch_prefix`")
+            problem = f"`watch({key!r})` is on one key in python-etcd3, and here on {event.key!r} too"
+            refuse(f"{problem}; use `watch_prefix`, or keys of which none begins with another")
+
+
+class _CompactedStream(Stream):
+    """The server accepts the watch, and then cancels it."""
+
+    def __init__(self, revision: int) -> None:
+        self.revision = revision
+
+    async def __anext__(self) -> Any:
+        raise _compacted(self.revision)
+
+    @local
+    async def close(self) -> None:
+        pass
+
+
+def _compacted(revision: int) -> RevisionCompactedError:
+    error = RevisionCompactedError(revision)
+    vars(error)["compacted_revision"] = revision
+    return error
+
+
+def _open_watch(store: Any, request: Any, kind: type[Stream] = Stream) -> Awaitable[Stream[KeyValue]]:
+    if request[0] != "WatchFrom":
+        return open_stream(store, request, _event, kind)
+    if store._role._compacts:
+        return _open_past_watch(store, request, kind)
+    caveat("not-explored", "a watch of etcd that fails because its revision is compacted; `compacts=True` adds that")
+    return open_stream(store, request, _event, kind)
+
+
+async def _open_past_watch(store: Any, request: Any, kind: type[Stream]) -> Stream[KeyValue]:
+    try:
+        return await open_stream(store, request, _event, kind)
+    except RevisionCompactedError as error:
+        return _CompactedStream(error.args[0])
+
+
+class _Compaction:
+    """What `compacts` adds to the role."""
+
+    @action(when=lambda self: self.compacted < self._stored_part("revision"), fair=False)
+    @label("compacts its history")
+    def compact_history(self: Any) -> None:
+        self.compacted = self._stored_part("revision")
+        self._save()
 
 
 class _Budget:
@@ -162,23 +251,64 @@ class Etcd(Store):
     Without timed mode a lease may expire at any moment. With `expiries`, that happens only so often in a run. Otherwise
     a lease then lasts until its client loses the connection.
 
+    In timed mode a lease lasts at least `min_ttl` seconds, and the server revokes it up to `revokes_within` after its
+    end. With `compacts`, the server may drop its history at any moment, as it does with auto-compaction.
+
     `on_change` is as for Redis. It gets values without their revisions, also when the end of a lease deletes a key.
     """
 
     _kind = "etcd"
     _shown_as = {"stored": "keys"}
+    _min_ttl_ms: ClassVar[int]
+    _revokes_within_ms: ClassVar[int]
+    _compacts: ClassVar[bool]
 
     @classmethod
-    def _configure(cls, keys: Any = None, expiries: int | None = None, on_change: Any = None) -> dict[str, Any]:
+    def _configure(
+        cls,
+        keys: Any = None,
+        expiries: int | None = None,
+        on_change: Any = None,
+        min_ttl: float = 2,
+        revokes_within: float = 0.5,
+        compacts: bool = False,
+    ) -> dict[str, Any]:
+        if type(compacts) is not bool:
+            refuse(f"`compacts` is True or False, not {compacts!r}")
         first = [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]
         budget = {"expiries_left": durable(expiries), "miss_renewal": _Budget.miss_renewal}
-        return {"_first_commands": first, **observed_by(on_change), **cls._with_budget(expiries, budget)}
+        compaction = {"compacted": durable(1), "compact_history": _Compaction.compact_history}
+        is_former = settings.has_former_orders()
+        return {
+            "_first_commands": first,
+            "_min_ttl_ms": 0 if is_former else milliseconds(min_ttl),
+            "_revokes_within_ms": 0 if is_former else milliseconds(revokes_within),
+            "_compacts": compacts,
+            **(compaction if compacts and _keeps_history() else {}),
+            **observed_by(on_change),
+            **cls._with_budget(expiries, budget),
+        }
 
     @classmethod
     def _omissions(cls) -> list[str]:
         if settings.is_timed():
-            return ["keys of etcd that outlive their lease, until the server revokes it"]
+            return []
         return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * cls._has_budget
+
+    def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
+        if self._compacts and request and request[0] == "WatchFrom" and 0 < request[2] < vars(self)["compacted"]:
+            raise _compacted(vars(self)["compacted"])
+        super().execute(request, form, session, opens)
+
+    def _update_timer(self, timer: Any, ms: list[int]) -> None:
+        """The server looks for leases that have ended only now and then."""
+        is_late = ms and ms[1] and settings.is_timed()
+        super()._update_timer(timer, [ms[0], ms[1] + self._revokes_within_ms] if is_late else ms)
+
+    @classmethod
+    def _result(cls, caller: Any, outcome: Any) -> Any:
+        """The renewal of a lease that has ended is no error."""
+        return super()._result(caller, (None, None) if caller[1] == _renewal.__name__ else outcome)
 
     def _expiring(self) -> list[Any]:
         return [lease for lease, ttl in dict.items(self._stored_part("leases")) if ttl is not None]
@@ -270,14 +400,16 @@ class Etcd(Store):
         return command(self, _succeeded, _txn([(key, "value", "==", old)], [("put", key, new)]))
 
     @local
-    def delete(self, key: Any, if_modified: int | None = None) -> Reply[int]:
-        """The number of keys that were deleted."""
-        return command(self, _deleted, _txn(_unchanged(key, if_modified), [("delete", key)]))
+    def delete(self, key: Any, if_modified: int | None = None) -> Reply[bool]:
+        """Whether it has deleted the key."""
+        its_form: Any = _deleted if settings.has_former_orders() else _has_deleted
+        return command(self, its_form, _txn(_unchanged(key, if_modified), [("delete", key)]))
 
     @local
-    def delete_prefix(self, prefix: Any) -> Reply[int]:
-        """The number of keys that were deleted."""
-        return command(self, _deleted, _txn([], [("delete_prefix", prefix)]))
+    def delete_prefix(self, prefix: Any) -> Reply[DeleteRangeResponse]:
+        """Deletes all keys that begin with the prefix."""
+        its_form: Any = _deleted if settings.has_former_orders() else _deletion
+        return command(self, its_form, _txn([], [("delete_prefix", prefix)]))
 
     @local
     def transaction(
@@ -292,13 +424,21 @@ class Etcd(Store):
 
     @local
     def grant(self, ttl: float | None = None) -> Reply[Any]:
-        """A new lease, for `ttl` seconds. Without a time only `revoke` ends it."""
-        return command(self, as_is, ("Grant", None if ttl is None else milliseconds(ttl)))
+        """A new lease, for `ttl` seconds. Without a time only `revoke` ends it.
+
+        It is python-etcd3's `lease`, but returns only the id.
+        """
+        role = self._role if type(self) is Ref else type(self)
+        return command(self, as_is, ("Grant", None if ttl is None else max(milliseconds(ttl), role._min_ttl_ms)))
 
     @local
-    def keep_alive(self, lease: Any) -> Reply[Any]:
-        """Gives a lease its whole time again, and returns None. Raises `LeaseNotFound` if it has ended."""
-        return command(self, as_is, ("KeepAlive", lease))
+    def keep_alive(self, lease: Any) -> Reply[list[LeaseKeepAliveResponse]]:
+        """Gives a lease its whole time again. Like python-etcd3's `lease.refresh()`, it raises nothing if the lease has
+        ended: test the `TTL` of the one response.
+        """
+        if settings.has_former_orders():
+            return command(self, as_is, ("KeepAlive", lease))
+        return command(self, _renewal, ("KeepAlive", lease), lease)
 
     @local
     def revoke(self, lease: Any) -> Reply[Any]:
@@ -309,16 +449,17 @@ class Etcd(Store):
     def watch(
         self, prefix: Any, existing: bool | None = None, *, start_revision: int | None = None
     ) -> Awaitable[Stream[KeyValue]]:
-        """Like `watch_prefix`. Without `start_revision`, the keys that exist come first, unless `existing` is false."""
-        if existing is None and start_revision is None:
+        """Like `watch_prefix`, for one key. python-etcd3 lacks `existing`. With it the key is a prefix, and with True
+        the keys that exist come first.
+        """
+        if existing is None and start_revision is None and settings.has_former_orders():
             existing = True
-            gap = "`watch` begins with the keys that exist, so missing an earlier put is not explored"
-            caveat("kinder-store", f"{gap}; pass `existing=False`, or True if your client lists them")
-        return open_stream(
-            only_remote(self, "watch"), _watch(prefix, bool(existing), start_revision), _event, _KeyStream
-        )
+        kind = _KeyStream if existing is None and not settings.has_former_orders() else Stream
+        return _open_watch(only_remote(self, "watch"), _watch(prefix, bool(existing), start_revision), kind)
 
     @local
     def watch_prefix(self, key_prefix: Any, *, start_revision: int | None = None) -> Awaitable[Stream[KeyValue]]:
-        """A `KeyValue` for each change from now on, or from this revision on."""
-        return open_stream(only_remote(self, "watch_prefix"), _watch(key_prefix, False, start_revision), _event)
+        """A `KeyValue` for each change from now on, or from this revision on. python-etcd3 returns the
+        stream in a pair. Reading it can raise `RevisionCompactedError`.
+        """
+        return _open_watch(only_remote(self, "watch_prefix"), _watch(key_prefix, False, start_revision))

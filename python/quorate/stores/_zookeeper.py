@@ -2,27 +2,40 @@
 
 Each node has one client for each ensemble. As in kazoo, it reconnects by itself, fires its watches when it loses the
 connection, and opens a new session after one has expired. The server prompts it to reconnect, so that it needs no task.
+What kazoo does in its own threads is a choice with one option: it opens the new session, or runs the next callback.
 """
 
 from __future__ import annotations
 
+import ast
 from contextlib import suppress
-from typing import Any, NamedTuple
+from functools import cache
 
 from .._context import PROPERTY, context, emit, refuse
 from .._environment import NOTICE, milliseconds, note_duration, settings
 from .._mentions import mentions
 from .._nodes import Ref, action, durable, label, local, message
+from .._order import items_of
 from .._tasks import send, spawn
-from .._tasks.waits import RETURN, current_loop, running
-from .._values import decode, encode, known
-from ._comparisons import has_bytes
-from ._node import Store, caveat, command, form, incomplete, observed_by, only_remote
+from .._tasks.answers import ANY_ORDER
+from .._tasks.waits import RETURN, current_loop, running, until
+from .._values import decode, encode
+from ._ensemble import lagging_clients, long_pauses, may_pause
+from ._kazoo import (
+    ConnectionClosedError,
+    ConnectionLoss,
+    NodeExistsError,
+    NoNodeError,
+    SessionExpiredError,
+    WatchedEvent,
+    ZnodeStat,
+)
+from ._node import Store, caveat, command, form, observed_by, only_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from typing import Literal, overload
+    from typing import Any, ClassVar, Literal, overload
 
     from .._types import Reply
 
@@ -37,101 +50,26 @@ _NOTIFICATIONS = {
 }
 _STOPPED = "STOPPED"
 """The state of a client between `stop` and `start`."""
+_NEW_SESSION = "opens a new session"
+_CALLBACK = "runs the next callback of a watch"
+_ORDERED_CHILDREN_MAX = 4
+"""A step is computed once for each order of the children."""
 
 
-class KazooState:
-    """What a listener gets."""
-
-    CONNECTED = "CONNECTED"
-    SUSPENDED = "SUSPENDED"
-    LOST = "LOST"
+class _FormerConnectionLoss(ConnectionLoss, ConnectionError):
+    """What version 0.9 raises, for the runs that it has stored."""
 
 
-class EventType:
-    """The `type` of a `WatchedEvent`."""
-
-    CREATED = "CREATED"
-    DELETED = "DELETED"
-    CHANGED = "CHANGED"
-    CHILD = "CHILD"
-    NONE = "NONE"
-
-
-@known
-class KazooException(Exception):
-    """The base of all errors of the client."""
-
-
-@known
-class ZookeeperError(KazooException):
-    """A call has failed."""
-
-
-@known
-class ConnectionLoss(ZookeeperError, ConnectionError):
-    """The connection has closed during the call, which may have taken effect. kazoo's is no `ConnectionError`."""
-
-
-@known
-class BadVersionError(ZookeeperError):
-    """The node has another version."""
-
-
-@known
-class NoChildrenForEphemeralsError(ZookeeperError):
-    """The parent is ephemeral."""
-
-
-@known
-class NodeExistsError(ZookeeperError):
-    """The node exists already."""
-
-
-@known
-class NoNodeError(ZookeeperError):
-    """The node is missing, or the parent of a new one."""
-
-
-@known
-class NotEmptyError(ZookeeperError):
-    """The node has children."""
-
-
-@known
-class SessionExpiredError(ZookeeperError):
-    """The session has expired. The next call opens a new one."""
-
-
-@known
-class ConnectionClosedError(SessionExpiredError):
-    """The call comes after `stop`, and before `start`."""
-
-
-@known
-@incomplete
-class ZnodeStat(NamedTuple):
-    """The metadata of a node. `ephemeralOwner` is the `session_id()` of its owner, or 0."""
-
-    czxid: int
-    mzxid: int
-    version: int
-    cversion: int
-    ephemeralOwner: Any  # noqa: N815
-    numChildren: int  # noqa: N815
-
-
-@known
-class WatchedEvent(NamedTuple):
-    """`type` is "CREATED", "DELETED", "CHANGED" or "CHILD", or "NONE" when the connection is lost."""
-
-    type: str
-    state: str
-    path: str | None
+@cache
+def _has_bytes() -> bool:
+    """Whether the model writes bytes as a literal, or decodes some."""
+    nodes = (node for text in context.texts.values() for node in ast.walk(ast.parse(text)))
+    return mentions.has_name("decode") or any(isinstance(it, ast.Constant) and type(it.value) is bytes for it in nodes)
 
 
 def _data(value: Any) -> Any:
     """A node without data has "", which is b"" for a model that uses bytes, as kazoo does."""
-    return b"" if value == "" and has_bytes() else value
+    return b"" if value == "" and _has_bytes() else value
 
 
 @form
@@ -150,8 +88,10 @@ class _Client:
         self.session_number = 0
         self.state = "CONNECTED"
         self.listeners: list[str] = []
-        self.watches: list[tuple[str, bool, str]] = []
-        """Each is a path, whether the watch is on its children, and a callback. They are sorted."""
+        self.watches: frozenset[tuple[str, bool, str]] = frozenset()
+        """Each is a path, whether the watch is on its children, and a callback."""
+        self.callbacks: list[tuple[str, WatchedEvent]] = []
+        """Those of the watches that have fired, oldest first. They wait for kazoo's thread for callbacks."""
 
     def session_id(self) -> Any:
         return running.node.me, running.loop.restarts, self.session_number
@@ -165,20 +105,30 @@ class _Client:
         return due
 
     def suspend(self) -> list[tuple[str, Any]]:
-        due = [(name, WatchedEvent("NONE", "CONNECTING", None)) for *_, name in self.watches]
-        self.watches = []
-        return self.enter("SUSPENDED") + due
+        if self.state == "LOST":
+            return []
+        names = sorted(name for *_, name in items_of(self.watches))
+        self.watches = frozenset()
+        return self.enter("SUSPENDED") + [(name, WatchedEvent("NONE", "CONNECTING", None)) for name in names]
 
-    def expire(self) -> list[tuple[str, Any]]:
+    def expire(self, store: Any) -> list[tuple[str, Any]]:
+        """Until `renew`, calls still name the old session, and so fail."""
+        due = self.suspend() + self.enter("LOST")
+        if settings.has_former_orders():
+            return due + self.renew()
+        _offer(store, _NEW_SESSION)
+        return due
+
+    def renew(self) -> list[tuple[str, Any]]:
         self.session_number += 1
-        return self.suspend() + self.enter("LOST") + self.enter("CONNECTED")
+        return self.enter("CONNECTED")
 
-    def stop(self) -> list[tuple[str, Any]]:
+    def stop(self, store: Any) -> list[tuple[str, Any]]:
         if settings.has_former_rules():
-            self.expire()
+            self.expire(store)
             return []
         self.session_number += 1
-        self.watches = []
+        self.watches = frozenset()
         due = self.enter("LOST")
         self.state = _STOPPED
         return due
@@ -205,9 +155,32 @@ class _Client:
             spawn(getattr(running.node, name)(state))
 
     def fire(self, kind: str, path: str) -> list[tuple[str, Any]]:
-        fired = [it for it in self.watches if it[0] == path and (kind == "DELETED" or it[1] == (kind == "CHILD"))]
-        self.watches = [it for it in self.watches if it not in fired]
+        on_path = sorted(it for it in items_of(self.watches) if it[0] == path)
+        fired = [it for it in on_path if kind == "DELETED" or it[1] == (kind == "CHILD")]
+        self.watches = self.watches.difference(fired)
         return [(name, WatchedEvent(kind, "CONNECTED", path)) for *_, name in fired]
+
+    def queue_callbacks(self, store: Any, due: list[tuple[str, Any]]) -> list[tuple[str, Any]]:
+        """Later answers can overtake the callback of a watch. Returns the listeners, which run at once."""
+        if not store._role._has_late_callbacks:
+            return due
+        if events := [it for it in due if type(it[1]) is WatchedEvent]:
+            if not self.callbacks:
+                _offer(store, _CALLBACK)
+            self.callbacks += events
+        return [it for it in due if it not in events]
+
+    def next_callback(self, store: Any) -> list[tuple[str, Any]]:
+        due, self.callbacks = self.callbacks[:1], self.callbacks[1:]
+        if self.callbacks:
+            _offer(store, _CALLBACK)
+        return due
+
+
+def _offer(store: Any, step: str) -> None:
+    """Lets the client library take a step of its own."""
+    option = {"Notification": {"text": step, "~store": encode(store), "~for_client": step}}
+    emit("choose", f"the client of {store} {step}", [option])
 
 
 def _client(store: Any, method: str) -> _Client:
@@ -237,7 +210,7 @@ def _fail_open_calls(store: Any, are_answered: bool) -> None:
     calls = current_loop().calls
     for key in sorted((key for key in calls.open if key[0] is store), key=repr):
         keeps_tag = are_answered and key not in calls.excess
-        calls.close(key, None, ConnectionLoss(f"the connection to {store} is lost"))
+        calls.close(key, None, store._role._lost(f"the connection to {store} is lost"))
         if keeps_tag:
             calls.open[key] = None
 
@@ -245,11 +218,9 @@ def _fail_open_calls(store: Any, are_answered: bool) -> None:
 def _session_for(store: Any, name: str) -> Any:
     client = _client(store, name)
     if client.state == _STOPPED and name not in ("Close", "Ping"):
-        # Version 0.4 opened a new session here, and did not have this error.
-        if mentions.has_name("ConnectionClosedError"):
+        # Up to version 0.9 this call opened a new session, unless the model named the error.
+        if not settings.has_former_orders() or mentions.has_name("ConnectionClosedError"):
             raise ConnectionClosedError("the client is stopped")
-        text = "a call after `stop` opens a new session, and raises `ConnectionClosedError` in kazoo"
-        caveat("kinder-store", f"{text}; await `start` first, or catch that error")
         client.announce(client.start())
     return client.session_id()
 
@@ -261,13 +232,22 @@ def _request(store: Any, part: str, request: Any, watch: Any = None) -> Reply[An
 
 
 def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Reply[Any]:
-    if name == "Children" and mentions.uses_order_of_children:
-        caveat("fixed-order", "other orders of the result of `get_children`, which the model does not sort")
     if watch is None:
         return _request(store, part, (name, _path(path), False))
     only_remote(store, "watch")
-    caveat("not-explored", "a watch whose callback runs after later answers, as it can in kazoo's thread for callbacks")
     return _request(store, part, (name, _path(path), True), (_path(path), name == "Children", _callback(watch)))
+
+
+def _close(store: Any) -> Reply[Any] | None:
+    """The request that ends the session. None if the client has no connection over which to send it."""
+    state = _client(store, "stop").state
+    if state == "CONNECTED" or settings.has_former_orders():
+        return _request(store, "done", ("Close",))
+
+    # The server may have resumed the session already, and then sees the new connection close.
+    if state == "SUSPENDED":
+        send(_request(store, "done", ("Abandon",)))
+    return None
 
 
 async def _create_with_parents(store: Any, part: str, request: Any) -> Any:
@@ -278,39 +258,73 @@ async def _create_with_parents(store: Any, part: str, request: Any) -> Any:
 
 
 class ZooKeeper(Store):
-    """`ZooKeeper.one(nodes={"/config": 1}, timeout=10, expiries=0)`.
+    """`ZooKeeper.one(nodes={"/config": 1}, timeout=10)`.
 
-    A session expires `timeout` seconds after its last request or ping: two thirds of that or more after its client has
-    lost the connection. `expiries` is how often one may also expire at any moment, as it does in a long pause.
+    A session expires `timeout` seconds after its last request or ping, and up to `tick_time` later. So it lasts at
+    least two thirds of `timeout` after its client has lost the connection. In each long pause of the check, one may
+    also expire at any moment. `expiries` adds more of those.
+
+    A read may be stale, as in an ensemble. `stale_reads=False` is a single server. Later answers may overtake the
+    callback of a watch, as in kazoo. `late_callbacks=False` is a client that keeps their order. Both save many
+    states.
 
     `on_change` is as for Redis. It gets paths and data, also when the end of a session deletes a node.
     """
 
-    expiries_left = durable(0)
+    expiries_left = durable(0)  # Below 0, it counts the pauses that have ended a session.
 
     _kind = "zookeeper"
     _shown_as = {"stored": "nodes"}
     _is_connected = _is_ordered = True
+    _timeout_ms: ClassVar[int]
+    _tick_time_ms: ClassVar[int]
+    _has_stale_reads: ClassVar[bool]
+    _has_late_callbacks: ClassVar[bool]
+    _has_expiries: ClassVar[bool]
 
     @classmethod
-    def _configure(cls, nodes: Any = None, timeout: float = 10, expiries: int = 0, on_change: Any = None) -> Json:
+    def _configure(
+        cls,
+        nodes: Any = None,
+        timeout: float = 10,
+        tick_time: float = 2,
+        expiries: int = 0,
+        stale_reads: bool = True,
+        late_callbacks: bool = True,
+        on_change: Any = None,
+    ) -> Json:
         if type(expiries) is not int or expiries < 0:
             refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
+        for name, flag in (("stale_reads", stale_reads), ("late_callbacks", late_callbacks)):
+            if type(flag) is not bool:
+                refuse(f"`{name}` is True or False, not {flag!r}")
+        tick_time_ms = 0 if settings.has_former_orders() else milliseconds(tick_time)
         note_duration(milliseconds(timeout))
+        note_duration(tick_time_ms)
+
         given = {_path(path): data for path, data in dict.items(nodes or {})}
         first = {parent: "" for path in given for parent in _ancestors(path)} | given
         return {
             "_first_stored": {"timeout": milliseconds(timeout)},
             "_first_commands": [(None, ("Create", path, first[path], (False, False))) for path in sorted(first)],
+            "_timeout_ms": milliseconds(timeout),
+            "_tick_time_ms": tick_time_ms,
+            "_has_stale_reads": stale_reads,
+            "_has_late_callbacks": late_callbacks and not settings.has_former_orders(),
+            "_has_expiries": expiries > 0,
             "expiries_left": durable(expiries),
             **observed_by(on_change),
         }
 
     @classmethod
+    def _lost(cls, message: str) -> Exception:
+        return (_FormerConnectionLoss if settings.has_former_orders() else ConnectionLoss)(message)
+
+    @classmethod
     def _omissions(cls) -> list[str]:
-        early = "sessions that expire in a pause or an unnoticed partition, beyond `ZooKeeper.one(expiries=)`"
-        late = "a session that ends late, at the next `tickTime` of its server"
-        return [early, late] if settings.is_timed() else [early]
+        if not settings.is_timed():
+            return ["sessions that expire in a pause, beyond `--pauses` and `ZooKeeper.one(expiries=)`"]
+        return ["a server of ZooKeeper that lags for a noticeable time"] * cls._has_stale_reads
 
     @classmethod
     def _countdown(cls) -> str:
@@ -416,11 +430,17 @@ class ZooKeeper(Store):
 
     @local
     def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
-        """The names, unsorted. Code that may use their order gets the remark
+        """The names, in any order. With more than four, code that may use their order gets the remark
         [`fixed-order`](warnings.md#all-names). With `include_data`, also the `ZnodeStat` of the parent. Raises
         `NoNodeError`.
         """
         return _read(self, "both" if include_data else "value", "Children", path, watch)
+
+    @local
+    async def sync(self, path: str) -> str:  # type: ignore[override]
+        """Later reads of the caller see every write that has ended before this call. Returns the path."""
+        await _request(only_remote(self, "sync"), "done", ("Sync",))
+        return _path(path)
 
     @local
     def add_listener(self, listener: Callable[[str], Any]) -> None:
@@ -436,20 +456,31 @@ class ZooKeeper(Store):
 
     @local
     def session_id(self) -> Any:
-        """kazoo's `client_id[0]`. No `await`."""
-        return _client(self, "session_id").session_id()
+        """kazoo's `client_id[0]`. So it raises `TypeError` unless the state is "CONNECTED". No `await`."""
+        client = _client(self, "session_id")
+        if client.state != "CONNECTED" and not settings.has_former_orders():
+            raise TypeError(f"kazoo's `client_id` is None while the client is {client.state}; read it when connected")
+        return client.session_id()
 
     @local
     async def stop(self) -> None:
-        """Ends the session and its watches. Listeners get "LOST". `await zk.start()` opens a new session."""
-        closing = _request(self, "done", ("Close",))
-        due = _client(self, "stop").stop()
-        with suppress(ConnectionError, SessionExpiredError):
-            await closing
+        """Ends the session and its watches. Listeners get "LOST". `await zk.start()` opens a new session.
+
+        A client that is "SUSPENDED" only gives up, so its ephemeral nodes stay until the session expires.
+        """
+        closing = _close(self)
+        due = _client(self, "stop").stop(self)
+        with suppress(ConnectionLoss, ConnectionError, SessionExpiredError):
+            if closing is not None:
+                await closing
+        if _client(self, "stop").callbacks:
+            await until(lambda: not _client(self, "stop").callbacks)
         _client(self, "stop").announce(due)
 
     def start(self) -> None:
         if self.sender is not None:  # kazoo's `start`
+            if self._has_stale_reads and lagging_clients():
+                _request(self, "done", ("Ping",))
             return
         is_restart = self.stored is not None
         super().start()
@@ -461,8 +492,29 @@ class ZooKeeper(Store):
         super().disconnected()
         self._notify((self.sender,), "RECONNECT")
 
+    def _act(self, action: str, fields: Json) -> list[Any]:
+        if self._has_stale_reads and action != "restart" and lagging_clients():
+            fields = {**fields, "lagging": encode(lagging_clients())}
+        return super()._act(action, fields)
+
+    def _update_timer(self, timer: Any, ms: list[int]) -> None:
+        """With a `tick_time`, the timeout starts a second timer, which ends the session."""
+        if not (self._tick_time_ms and settings.is_timed()):
+            return super()._update_timer(timer, ms)
+
+        if ms:
+            self.set_timer(self.expiry, ("Timeout", timer[1]), ms=(ms[0], ms[1]))
+            emit("ends_session", timer[1][0]._id)
+        else:
+            self.cancel_timer(self.expiry, ("Timeout", timer[1]))
+            self.cancel_timer(self.expiry, timer)
+
+    def _may_fall_silent(self, client: Any) -> bool:
+        return self._has_expiries or may_pause(client)
+
     def _ways_to_expire(self) -> list[Any]:
-        live = [session for session, is_alive in dict.items(self._stored_part("sessions")) if is_alive]
+        sessions = dict.items(self._stored_part("sessions"))
+        live = [session for session, is_alive in sessions if is_alive and self._may_fall_silent(session[0])]
         if settings.has_former_rules():
             return [("Session", it) for it in live]
         # The server learns of a session by its first request, and that may be the write whose answer is lost.
@@ -471,7 +523,9 @@ class ZooKeeper(Store):
 
     def _may_miss_pings(self) -> bool:
         """Only in version 0.4 does that depend on the sessions."""
-        return bool(self.expiries_left and (not settings.has_former_names() or self._ways_to_expire()))
+        clients = (node for node in context.nodes if not node._role._is_store)
+        pauses = long_pauses(self._timeout_ms) if any(map(may_pause, clients)) else 0
+        return bool(self.expiries_left + pauses and (not settings.has_former_names() or self._ways_to_expire()))
 
     @action(when=lambda self: self._may_miss_pings(), fair=False)
     @label("misses the pings of a client")
@@ -486,6 +540,8 @@ class ZooKeeper(Store):
         With "Connection" the client notices that in a step of its own. With "Session" all its calls count as later.
         """
         how, session = timer
+        if how == "Timeout":
+            return self.set_timer(self.expiry, ("Session", session), ms=(0, self._tick_time_ms))
         if how == "Connection":
             self._notify(self._stored_part("ids")[session], "SUSPENDED")
         if how != "Nothing":
@@ -499,8 +555,10 @@ class ZooKeeper(Store):
         choices = current_loop().choices
         session_id, (name, *_) = request
         is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_names()
+        is_last = is_last and self._may_fall_silent(self.sender)
         if not is_last or not self._stored_part("sessions").get(self._session_of(session_id), True):
-            return super().execute(request, form, session, opens)
+            super().execute(request, form, session, opens)
+            return _open_order(context.effects) if name == "Children" else None
         del choices["expiry"]
         emit("choose", "expiry", [])
         self._notify(session_id, "SUSPENDED")
@@ -516,13 +574,16 @@ class ZooKeeper(Store):
     def _text(cls, what: str, value: Any) -> str:
         if what == "timer" and value[0] == "Nothing":
             return "the pings arrive again"
+        if what == "timer" and value[0] == "Timeout":
+            return f"the timeout of {value[1][0]} has passed"
         if what == "timer" and value[0] == "Connection":
             return super()._text(what, ("Session", value[1])) + ", which closes its connection"
         return super()._text(what, value)
 
     def _notify(self, session: Any, event: str, path: str | None = None) -> None:
         text = _NOTIFICATIONS.get(event) or f"watch event: {path} {event}"
-        emit("send", session[0]._id, {"Notification": {"text": text, "~for_client": encode((session, event, path))}})
+        fields = {"text": encode(text), "~for_client": encode((session, event, path))}
+        emit("send", session[0]._id, {"Notification": fields})
 
     @classmethod
     def _result(cls, caller: Any, outcome: Any) -> Any:
@@ -547,27 +608,66 @@ class ZooKeeper(Store):
         return bool(client.watches or client.listeners)
 
     @classmethod
-    def _receive(cls, client: _Client, node: Any, value: Json) -> list[Json]:
+    def _receive(cls, client: _Client, store: Any, node: Any, value: Json) -> list[Json]:
         """Runs in the client, before each message of the server. Returns the messages for its callbacks."""
         (fields,) = value.values()
-        due = []
-        if value == NOTICE:
-            if not settings.has_former_rules():
-                _fail_open_calls(node.sender, are_answered=False)
-            due = client.suspend()
-        elif RETURN in value and fields["call"] == "Start":
-            due = client.start()
-        elif "~watch" in fields:
-            session, watch = decode(fields["~watch"])
-            if session == client.session_id():
-                client.watches = sorted({*client.watches, watch})
-        elif "~for_client" in fields:
-            session, event, path = decode(fields["~for_client"])
-            if event == "RECONNECT":
-                send(_request(node.sender, "resumed", ("Ping",)))
-            elif session == client.session_id() and event == "SUSPENDED":
-                _fail_open_calls(node.sender, are_answered=True)
-                due = client.suspend()
-            elif session == client.session_id():
-                due = client.fire(event, path) if path else client.expire() if event == "LOST" else client.enter(event)
-        return [message(name, node._methods[name], (argument,), {}) for name, argument in client.call_listeners(due)]
+        if fields.get("~for_client") == _CALLBACK:
+            due = client.next_callback(store)
+        else:
+            due = client.queue_callbacks(store, client.call_listeners(_handle(client, store, value)))
+        return [message(name, node._methods[name], (argument,), {}) for name, argument in due]
+
+
+def _open_order(effects: list[list[Any]]) -> None:
+    """Lets the caller of `get_children` get each order, unless it plainly has no use for that."""
+    if not mentions.uses_order_of_children or settings.has_former_orders():
+        return
+
+    for answer in [it[2][RETURN] for it in effects if it[:1] == ["send"] and "value" in it[2].get(RETURN, ())]:
+        result = decode(answer["value"])
+        if len(result if type(result) is list else result[0]) <= _ORDERED_CHILDREN_MAX:
+            answer[ANY_ORDER] = True
+        else:
+            caveat("fixed-order", f"other orders of over {_ORDERED_CHILDREN_MAX} names from `get_children`; sort them")
+
+
+def _handle(client: _Client, store: Any, value: Json) -> list[tuple[str, Any]]:
+    """Returns the callbacks that are due."""
+    (fields,) = value.values()
+    if value == NOTICE:
+        if not settings.has_former_rules():
+            _fail_open_calls(store, are_answered=False)
+        return client.suspend()
+    if RETURN in value:
+        return client.start() if fields["call"] == "Start" else _handle_answer(client, store, fields)
+    if fields.get("~for_client") == _NEW_SESSION:
+        return client.renew() if client.state == "LOST" else []
+    return _handle_notification(client, store, *decode(fields["~for_client"])) if "~for_client" in fields else []
+
+
+def _handle_answer(client: _Client, store: Any, fields: Json) -> list[tuple[str, Any]]:
+    if "~watch" in fields:
+        session, watch = decode(fields["~watch"])
+        if session == client.session_id():
+            client.watches = client.watches.union([watch])
+
+    # A call that has waited for the next connection is answered only after kazoo has announced that.
+    calls = current_loop().calls
+    is_awaited = calls.open.get(calls.answered_by(store, fields)) is not None
+    is_resumed = client.state == "SUSPENDED" and is_awaited and not settings.has_former_orders()
+    is_expired = fields.get("error", {}).get("name") == SessionExpiredError.__name__
+    return client.enter("CONNECTED") if is_resumed and not is_expired else []
+
+
+def _handle_notification(client: _Client, store: Any, session: Any, event: str, path: Any) -> list[tuple[str, Any]]:
+    if event == "RECONNECT":
+        if client.state not in ("LOST", _STOPPED) or settings.has_former_orders():
+            send(_request(store, "resumed", ("Ping",)))
+        return []
+    if session != client.session_id() or client.state == "LOST":
+        return []
+
+    if event == "SUSPENDED":
+        _fail_open_calls(store, are_answered=True)
+        return client.suspend()
+    return client.fire(event, path) if path else client.expire(store) if event == "LOST" else client.enter(event)

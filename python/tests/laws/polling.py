@@ -73,7 +73,7 @@ RESOURCES = (
         ('return await store.put_if_not_exists("k", 2)', 'return not await store.get("k")'),
         'await store.delete("k")',
         "self.lease = await store.grant(4)",
-        ("with suppress(stores.LeaseNotFound): await store.keep_alive(self.lease)",),
+        ("await store.keep_alive(self.lease)",),
     ),
     Resource(
         'stores.ZooKeeper.one(name="store", nodes={"/k": 1})',

@@ -21,11 +21,12 @@ from kazoo import exceptions
 from kazoo.client import KazooClient
 from kazoo.protocol import states
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (1, 2)]
+sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (0, 1, 2)]
 
+from daemons import free_port  # noqa: E402
 from effort import case_count, seeds  # noqa: E402
 from quorate import stores  # noqa: E402
-from quorate.stores import _zookeeper  # noqa: E402
+from quorate.stores import _kazoo  # noqa: E402
 from support import Case  # noqa: E402
 
 JAVA = ["java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
@@ -110,10 +111,14 @@ class Awaited:
         self.add_listener = client.add_listener
         self.remove_listener = client.remove_listener
 
+    def session_id(self):
+        return self.client.client_id[0]
+
     def __getattr__(self, name):
         async def method(*args, **named):
             if not args:
-                return getattr(self.client, name)()
+                with self.around.get(name, contextlib.nullcontext)():
+                    return getattr(self.client, name)()
             with self.around.get(args[0], contextlib.nullcontext)():
                 result = getattr(self.client, f"{name}_async")(*args, **named)
             return result.get(timeout=SECONDS)
@@ -212,11 +217,11 @@ class Kazoo(Case):
         self.assertEqual(state, "CONNECTED")
 
     def test_errors_and_constants_are_those_of_kazoo(self):
-        errors = [it for it in vars(_zookeeper).values() if inspect.isclass(it) and issubclass(it, Exception)]
-        self.assertIn(_zookeeper.ConnectionLoss, errors)
+        errors = [it for it in vars(_kazoo).values() if inspect.isclass(it) and issubclass(it, Exception)]
+        self.assertIn(_kazoo.ConnectionLoss, errors)
         for error in errors:
             real = getattr(exceptions, error.__name__)
-            self.assertEqual(error.__bases__[0].__name__, real.__base__.__name__)
+            self.assertEqual([it.__name__ for it in error.__bases__], [it.__name__ for it in real.__bases__])
         for kind in (stores.KazooState, stores.EventType):
             own, real = (
                 {name: value for name, value in vars(it).items() if name.isupper()}
@@ -292,3 +297,165 @@ class Kazoo(Case):
         lines = ["zk.add_listener(self.changed)", *map(call, texts)]
         results, heard, _ = self.compare(lines, {"/open": breaking}, options="--partitions 1")
         self.assertEqual((results[2:], heard), (("ConnectionLoss", results[1]), ("SUSPENDED", "CONNECTED")))
+
+    def test_a_suspended_client_has_no_id_and_its_stop_leaves_the_nodes(self):
+        @contextlib.contextmanager
+        def breaking():
+            self.relay.passes.clear()
+            yield
+            self.relay.link.shutdown(socket.SHUT_RDWR)
+            self.wait_until(lambda: self.client.state == "SUSPENDED")
+
+        @contextlib.contextmanager
+        def stopping():
+            """An attempt to connect may be under way, and `stop` waits for its end."""
+            stopped = threading.Event()
+
+            def refuse():
+                while not stopped.wait(0.05):
+                    with contextlib.suppress(OSError):
+                        self.relay.link.shutdown(socket.SHUT_RDWR)
+
+            threading.Thread(target=refuse, daemon=True).start()
+            yield
+            stopped.set()
+
+        @contextlib.contextmanager
+        def starting():
+            self.relay.listener.close()
+            self.client.set_hosts(f"127.0.0.1:{self.address[1]}")
+            yield
+
+        read_id = "try:\n    zk.session_id()\nexcept TypeError:\n    self.results += ('no id',)"
+        lines = [call("create('/a', ephemeral=True)"), call("get('/open')"), read_id]
+        lines += map(call, ["stop()", "start()", "create('/a')"])
+        around = {"/open": breaking, "stop": stopping, "start": starting}
+        results, *_ = self.compare(lines, around, options="--loss 1")
+        self.assertEqual(results, ("/a", "ConnectionLoss", "no id", None, None, "NodeExistsError"))
+
+    def test_an_expired_client_fails_several_calls(self):
+        is_over = threading.Event()
+
+        @contextlib.contextmanager
+        def expiring():
+            """A listener runs in the thread that would connect again, and so holds that up."""
+            self.client.add_listener(lambda state: state == "LOST" and is_over.wait(SECONDS))
+            self.connect(self.address[1], client_id=self.client.client_id).stop()
+            self.wait_until(lambda: self.client.state == "LOST")
+            yield
+
+        @contextlib.contextmanager
+        def recovered():
+            is_over.set()
+            self.wait_until(lambda: self.client.connected)
+            yield
+
+        texts = ["exists('/a')", "exists('/first')", *["exists('/a')"] * 3, "exists('/last')"]
+        results, *_ = self.compare(list(map(call, texts)), {"/first": expiring, "/last": recovered}, expiries=1)
+        self.assertEqual(results, (None, *["SessionExpiredError"] * 4, None))
+
+    def test_answers_overtake_the_callback_of_a_watch(self):
+        is_over = threading.Event()
+
+        @contextlib.contextmanager
+        def busy():
+            self.client.handler.dispatch_callback(types.SimpleNamespace(func=is_over.wait, args=(SECONDS,)))
+            yield
+
+        @contextlib.contextmanager
+        def idle():
+            is_over.set()
+            yield
+
+        lines = [*map(call, ["exists('/a', watch=self.fired)", "create('/a')", "delete('/a')"])]
+        lines += ["self.results += (self.events,)", call("exists('/last')")]
+        results, _, events = self.compare(lines, {"/a": busy, "/last": idle})
+        self.assertEqual((results[3], len(events)), ((), 1))
+
+    def test_the_order_of_children_is_one_of_the_model(self):
+        lines = [call(f"create('/top/{name}', makepath=True)") for name in ("q", "b", "a", "z")]
+        self.compare(
+            [*lines, "self.results += (tuple(await zk.get_children('/top')),)"], {"/top": contextlib.nullcontext}
+        )
+
+
+class Gate:
+    """Stands between an observer and its leader. It can hold back what the leader sends."""
+
+    def __init__(self, leader_port):
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.is_open = threading.Event()
+        self.is_open.set()
+        threading.Thread(target=self.serve, args=(leader_port,), daemon=True).start()
+
+    def serve(self, leader_port):
+        with contextlib.suppress(OSError):
+            while True:
+                observer = self.listener.accept()[0]
+                with (
+                    observer,
+                    contextlib.suppress(OSError),
+                    socket.create_connection(("127.0.0.1", leader_port)) as leader,
+                ):
+                    self.copy({observer: leader, leader: observer})
+
+    def copy(self, peers):
+        while data := (source := select.select(peers, [], [])[0][0]).recv(1 << 16):
+            self.is_open.wait()
+            peers[source].sendall(data)
+
+
+class Ensemble(Case):
+    def serve(self, number, members):
+        """Starts a member, and returns a client of it."""
+        folder, port = self.folder / f"member{number}", free_port()
+        self.write(f"member{number}/data/myid", str(number))
+        settings = "tickTime=2000\ninitLimit=60\nsyncLimit=60\nstandaloneEnabled=false\n"
+        self.write(f"member{number}/zoo.cfg", f"{CONFIG}{settings}clientPort={port}\n{members}")
+        command = [*JAVA, *SERVER[:2], "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"]
+        server = subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+
+        client = KazooClient(f"127.0.0.1:{port}", timeout=SECONDS, connection_retry={"max_tries": -1, "max_delay": 0.2})
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        client.start(2 * SECONDS)
+        return client
+
+    def test_a_read_is_stale_until_sync(self):
+        logging.getLogger("kazoo").setLevel(logging.CRITICAL)
+        quorum_port, election_port = free_port(), free_port()
+        gate = Gate(quorum_port)
+        self.addCleanup(gate.listener.close)
+        members = f"server.1=127.0.0.1:{{}}:{election_port}\nserver.2=127.0.0.1:{free_port()}:{free_port()}:observer\n"
+        writer = self.serve(1, members.format(quorum_port))
+        reader = self.serve(2, members.format(gate.listener.getsockname()[1]) + "peerType=observer\n")
+        self.addCleanup(gate.is_open.set)
+
+        gate.is_open.clear()
+        writer.create("/config")
+        before = bool(reader.exists("/config"))
+        gate.is_open.set()
+        reader.sync("/config")
+        seen = before, bool(reader.exists("/config"))
+        self.assertEqual(seen, (False, True))
+
+        self.model(f"""
+            from quorate import stores
+            class Writer(Node):
+                async def run(self):
+                    await zk.create("/config")
+                    send(reader.look())
+            class Reader(Node):
+                seen = None
+                async def look(self):
+                    before = bool(await zk.exists("/config"))
+                    await zk.sync("/config")
+                    self.seen = before, bool(await zk.exists("/config"))
+            zk, _, reader = stores.ZooKeeper.one(), Writer.one(), Reader.one()
+            @sometimes
+            def ends_like_kazoo():
+                return reader.seen == {seen}
+            """)
+        self.quorate("check model.py", 0)

@@ -225,7 +225,7 @@ impl ZooKeeper {
         effects.replies.extend(sessions.into_iter().map(|session| (session, Reply::Watched(path.to_owned(), change))));
     }
 
-    fn is_alive(&self, session: Session) -> bool {
+    pub(crate) fn is_alive(&self, session: Session) -> bool {
         self.sessions.get(&session) == Some(&true)
     }
 
