@@ -117,18 +117,18 @@ class Restarts(StoreCase):
                 self.quorate(f"check model.py {CRASH} --property handlers-behave", code)
 
     def test_a_hidden_message_stays_hidden_and_comes_back(self) -> None:
-        queue = 'Queue.one(name="store", messages=["job"])'
+        queue = 'Queue.one(name="store", messages=["job"], duplicates=0)'
         for visibility, code in ((3, 0), (2, 1)):
             self.model(LEASE.format(store=queue, acquire=f"await store.receive({visibility})"))
             self.quorate(f"check model.py {CRASH} --allow kinder-store", code)
 
-        body = "await store.receive(2)\nawait sleep(3)\nassert await store.receive(2, wait=False)"
+        body = "await store.receive(2)\nawait sleep(3)\nawait wait_for(store.receive(2), 1)"
         self.script(f"stores.{queue}", body, TIMED)
         self.quorate(f"check model.py {CRASH} --property handlers-behave --allow kinder-store", 0)
 
 
 class NoTime(StoreCase):
     def test_a_visibility_of_0_hides_nothing(self) -> None:
-        body = "await store.receive(0)\nassert await store.receive(0, wait=False)"
-        self.script('stores.Queue.one(messages=["job"])', body)
+        body = "await store.receive(0)\nawait wait_for(store.receive(0), 1)"
+        self.script('stores.Queue.one(messages=["job"])', body, TIMED)
         self.quorate("check model.py", 0)

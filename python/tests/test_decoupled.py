@@ -228,7 +228,7 @@ class Decoupled(Case):
                         await wait_for(redis.blpop("jobs"), 1)
                     except TimeoutError:
                         self.has_given_up = True
-            redis, clients = stores.Redis.one(data={"jobs": ["one"]}), Client.many(2)
+            redis, clients = stores.Redis.one(data={"jobs": ["one"]}, socket_timeout=None), Client.many(2)
             @always
             def none_gives_up():
                 assert not any(client.has_given_up for client in clients)

@@ -21,7 +21,7 @@ TWO_LOCKS = """
                     await sleep(1)
             await redis.delete(*names)
             self.done = True
-    redis, workers = stores.Redis.one(), Worker.many(2)
+    redis, workers = stores.Redis.one(socket_timeout=None), Worker.many(2)
     @no_deadlock
     def all_finish(): return all(worker.done for worker in workers)
 """

@@ -23,6 +23,13 @@ const TEMPLATES: &str = "DEL k k, EXISTS k k, PEXPIRE k t, PEXPIRE k t, PERSIST 
     HSETNX k v v, HINCRBY k v n, HDEL k v v, LPUSH k v v, RPUSH k v v v, RPUSH k v v, LPOP k, RPOP k, LMOVE k k e e, \
     LMOVE k k e e, LREM k n v, LREM k n v, LLEN k, LRANGE k n n, SADD k v v, SREM k v v, SISMEMBER k v, SCARD k, \
     PUBLISH k v, PUBLISH k v";
+/// `r` is a bound of a range of scores.
+const SORTED_SETS: &str = "ZADD k n v n v n v, ZADD k n v n v, ZADD k NX n v n v, ZADD k XX CH n v n v, ZADD k GT CH n v, \
+    ZADD k LT n v, ZADD k INCR n v, ZADD k XX GT INCR n v, ZADD k NX GT n v, ZADD k v v, ZINCRBY k n v, ZREM k v v, \
+    ZSCORE k v, ZCARD k, ZCOUNT k r r, ZRANK k v, ZREVRANK k v, ZRANGE k n n, ZRANGE k 0 -1 WITHSCORES, \
+    ZRANGE k n n REV, ZRANGE k n n LIMIT n n, ZRANGE k r r BYSCORE REV WITHSCORES, ZREVRANGE k n n WITHSCORES, \
+    ZRANGEBYSCORE k r r, ZRANGEBYSCORE k -inf r LIMIT n n, ZREMRANGEBYRANK k n n, ZREMRANGEBYSCORE k r r, ZPOPMIN k, \
+    ZPOPMAX k n, PEXPIRE k t, SET k v NX PX t, EXISTS k";
 const POPS: [&str; 4] = ["BLPOP k 0", "BLPOP k k 0", "BRPOP k k 600", "BLMOVE k k e e 0"];
 const AROUND_POPS: [&str; 8] =
     ["LPUSH k v", "RPUSH k v", "RPUSH k v v", "DEL k", "DEL k k", "SET k v NX", "LMOVE k k e e", "LRANGE k 0 -1"];
@@ -52,6 +59,7 @@ pub(super) enum Command {
 pub(super) enum Mix {
     Everything,
     BlockingPops,
+    SortedSets,
 }
 
 fn with_blocking_pops(random: &mut Random) -> Vec<Command> {
@@ -71,6 +79,7 @@ fn fill(template: &str, random: &mut Random) -> String {
         "k" => random.pick(&KEYS),
         "v" => random.pick(&["1", "1", "-2", "x", "01"]),
         "n" => random.pick(&["-2", "-1", "0", "1", "5"]),
+        "r" => random.pick(&["-inf", "-inf", "+inf", "+inf", "-1", "(0", "1", "(1", "0.5", "x"]),
         "e" => random.pick(&["LEFT", "RIGHT"]),
         "t" => random.pick(&[TTL, TTL, TTL, TTL, "0", "x"]),
         word => word,
@@ -78,8 +87,9 @@ fn fill(template: &str, random: &mut Random) -> String {
     template.split_whitespace().map(word).collect::<Vec<_>>().join(" ")
 }
 
-fn any_command(random: &mut Random) -> String {
-    fill(random.pick(&TEMPLATES.split(',').collect::<Vec<_>>()), random)
+fn any_command(mix: Mix, random: &mut Random) -> String {
+    let templates = if mix == Mix::SortedSets { SORTED_SETS } else { TEMPLATES };
+    fill(random.pick(&templates.split(',').collect::<Vec<_>>()), random)
 }
 
 pub(super) struct General {
@@ -216,8 +226,10 @@ impl Store for General {
         let mut commands: Vec<_> = (0..4 + random.below(12))
             .map(|_| match (random.pick(&Client::ALL), random.below(12)) {
                 (client, 0 | 1) => Command::Send(client, fill(random.pick(&["WATCH k", "WATCH k", "UNWATCH"]), random)),
-                (client, 2 | 3) => Command::Transaction(client, vec![any_command(random), any_command(random)]),
-                (client, _) => Command::Send(client, any_command(random)),
+                (client, 2 | 3) => {
+                    Command::Transaction(client, vec![any_command(mix, random), any_command(mix, random)])
+                }
+                (client, _) => Command::Send(client, any_command(mix, random)),
             })
             .collect();
         commands.insert(random.below(4).into(), Command::Subscribe);

@@ -46,4 +46,5 @@ pub(super) static SCENARIOS: &[&dyn Scenario] = &[
     },
     &Plan::<General> { name: "general", setup: Mix::Everything, events: single::events },
     &Plan::<General> { name: "blocking", setup: Mix::BlockingPops, events: |_| Vec::new() },
+    &Plan::<General> { name: "sorted-sets", setup: Mix::SortedSets, events: single::events },
 ];

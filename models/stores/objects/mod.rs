@@ -180,7 +180,7 @@ impl<C: Content> Bucket<C> {
     }
 
     /// The reply to a write whose condition is false.
-    fn refusal(&self, ask: &Ask<C>) -> Option<Reply<C>> {
+    pub(crate) fn refusal(&self, ask: &Ask<C>) -> Option<Reply<C>> {
         match ask {
             Ask::Put { key, condition: Condition::IfNoneMatch, .. } => {
                 self.objects.contains_key(key).then_some(Reply::PreconditionFailed)

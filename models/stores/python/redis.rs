@@ -1,10 +1,11 @@
-//! Redis in Python. A hash is a dict, a list is a list, and a set is a set.
+//! Redis in Python. A hash is a dict, a list is a list, a set is a set, and a sorted set is a `SortedSet`.
 
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
 use super::hosted::{Caveat, Hosted, Outcome, dict, item, load_deadlines, or_default, save_deadlines};
-use crate::plain::{Plain, tagged};
+use super::redis_names::{orders_tokens, refuse_twins};
+use crate::plain::{Plain, items, tagged};
 use crate::server::redis::{Data, Redis, Reply, Request};
 use crate::server::{Effects, Session, Word};
 
@@ -15,6 +16,7 @@ impl Plain for Data {
             Self::Hash(fields) => Term::map(fields.iter().map(|(name, value)| (name.term(), value.term())).collect()),
             Self::List(items) => Term::List(items.iter().map(Word::term).collect()),
             Self::Set(members) => members.term(),
+            Self::Sorted(scores) => Term::record([("SortedSet", Term::record([("scores", scores.term())]))]),
         }
     }
 
@@ -26,6 +28,7 @@ impl Plain for Data {
             }
             Term::List(_) => Plain::read(term).map(Self::List),
             Term::Set { is_frozen: false, .. } => Plain::read(term).map(Self::Set),
+            _ if term.get("SortedSet").is_some() => Plain::read(&term["SortedSet"]["scores"]).map(Self::Sorted),
             _ => Word::read(term).map(Self::Text),
         }
     }
@@ -33,7 +36,7 @@ impl Plain for Data {
 
 fn words(command: &Term) -> Option<Vec<Word>> {
     let is_string = |word: &Term| *word != Term::Null && matches!(Data::read(word), Some(Data::Text(_)));
-    if !crate::plain::items(command)?.iter().all(is_string) {
+    if !items(command)?.iter().all(is_string) {
         Refusal::new("a key or a value of Redis cannot be None, a list, a dict or a set; use a tuple").raise();
     }
     Plain::read(command)
@@ -51,29 +54,26 @@ fn value(reply: Reply) -> Outcome {
     })
 }
 
-/// Whether a command names its key, or a member of that, by a number where the store has its text, or the reverse.
-fn has_twin(redis: &Redis, command: &[Word]) -> bool {
-    let [_, key, arguments @ ..] = command else { return false };
-    let are_twins = |one: &Word, other: &Word| one != other && one.bytes().is_some() && one.bytes() == other.bytes();
-    let is_named = |member: &Word| arguments.iter().any(|argument| are_twins(argument, member));
-    let has_member = match redis.keys.data.get(key) {
-        None | Some(Data::Text(_)) => false,
-        Some(Data::Hash(fields)) => {
-            fields.iter().any(|(field, _)| arguments.first().is_some_and(|it| are_twins(it, field)))
-        }
-        Some(Data::List(items)) => command[0].upper() == "LREM" && items.iter().any(is_named),
-        Some(Data::Set(members)) => members.iter().any(is_named),
-    };
-    has_member || redis.keys.data.keys().any(|other| are_twins(key, other))
+fn commands(request: &Request) -> &[Vec<Word>] {
+    match request {
+        Request::Command(command) => std::slice::from_ref(command),
+        Request::Transaction(all) => all,
+    }
 }
 
 impl Hosted for Redis {
-    fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
+    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
         let mut redis = Self::default();
         redis.keys.data = or_default(item(stored, "data"))?;
         redis.keys.deadlines = load_deadlines(stored)?;
         redis.keys.ttls_ms = redis.keys.deadlines.0.clone().or_else(|| or_default(item(stored, "ttl")))?;
         (redis.watches, redis.subscriptions, redis.blocked) = or_default(live)?;
+
+        if request["has_former_orders"] == Term::Null {
+            let asked = items(&request["commands"]).unwrap_or(std::slice::from_ref(&request["command"]));
+            let requests = Vec::from_iter(asked.iter().filter_map(Self::request));
+            refuse_twins(&redis, &Vec::from_iter(requests.iter().flat_map(commands).cloned()));
+        }
         Some(redis)
     }
 
@@ -126,16 +126,22 @@ impl Hosted for Redis {
         self.finish(None)
     }
 
+    /// The two halves of an expiry whose notice comes late. The node has the timers.
+    fn choose(&mut self, option: &Term) -> Option<Effects<Reply>> {
+        match tagged(option)? {
+            ("ExpireSilently", [key]) => {
+                let timers = self.expire_key(&Word::read(key)?).timers;
+                Some(Effects { timers, ..Effects::default() })
+            }
+            ("Notify", [key]) => Some(self.notify_of(Word::read(key)?)),
+            _ => None,
+        }
+    }
+
     fn caveats(&self, request: Option<&Request>, _: &[(Session, Reply)]) -> Vec<Caveat> {
-        let commands = match request {
-            None => &[],
-            Some(Request::Command(command)) => std::slice::from_ref(command),
-            Some(Request::Transaction(all)) => &all[..],
-        };
-        let has_twins = commands.iter().any(|command| has_twin(self, command));
         Caveat::those([(
-            has_twins,
-            Caveat::Kinder("Redis takes a number and its text, such as 1 and '1', for the same key or member"),
+            request.into_iter().flat_map(commands).any(|command| orders_tokens(self, command)),
+            Caveat::FixedOrder("other orders of unique tokens that have equal scores in a sorted set"),
         )])
     }
 }

@@ -26,6 +26,10 @@ impl Display for Data {
             Self::Hash(all) => write!(f, "{{{}}}", joined(all.iter().map(|(key, it)| format!("{key}: {it}")), ", ")),
             Self::List(items) => write!(f, "[{}]", joined(items, ", ")),
             Self::Set(members) => write!(f, "{{{}}}", joined(members, ", ")),
+            Self::Sorted(scores) => {
+                let members = redis::in_order(scores, false).into_iter().map(|(score, it)| format!("{it}: {score}"));
+                write!(f, "[{}]", joined(members, ", "))
+            }
         }
     }
 }

@@ -5,8 +5,9 @@
 //! In timed mode a hidden one stays hidden for the [rest of its time](CountDown). Without a clock, the downtime counts as
 //! longer than that.
 //!
-//! The oldest visible message is delivered first, which is kinder than a standard queue of SQS. Not modelled: delays,
-//! groups of messages, and dead letters. `quorate conform queue` compares the model with beanstalkd.
+//! The oldest visible message is delivered first, as by beanstalkd, with which `quorate conform queue` compares the model.
+//! That is kinder than a standard queue of SQS, whose other orders and duplicates only `stores.Queue` in Python adds. Not
+//! modelled: delays, groups of messages, and dead letters.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -88,12 +89,17 @@ impl Queue {
         self.count
     }
 
-    fn take(&mut self, ms: u32, effects: &mut Effects<Reply>) -> Option<Reply> {
-        let (number, body) = self.messages.iter().find(|(number, _)| !self.hidden.contains(number))?;
-        let message = Reply::Message(*number, body.clone());
+    fn take_oldest(&mut self, ms: u32, effects: &mut Effects<Reply>) -> Option<Reply> {
+        let number = self.messages.keys().find(|number| !self.hidden.contains(number))?;
+        self.take(*number, ms, effects)
+    }
+
+    /// Hides a visible message for its consumer.
+    pub(crate) fn take(&mut self, number: u32, ms: u32, effects: &mut Effects<Reply>) -> Option<Reply> {
+        let message = Reply::Message(number, self.messages.get(&number)?.clone());
         // With a timeout of 0 the next consumer can have the message at once.
         if ms > 0 {
-            self.hide(*number, ms, effects);
+            self.hide(number, ms, effects);
         }
         Some(message)
     }
@@ -105,7 +111,7 @@ impl Queue {
     }
 
     /// Returns whether the message was hidden.
-    fn reveal(&mut self, number: u32, effects: &mut Effects<Reply>) -> bool {
+    pub(crate) fn reveal(&mut self, number: u32, effects: &mut Effects<Reply>) -> bool {
         let was_hidden = self.hidden.remove(&number);
         self.deadlines.set(&number, None);
         effects.timers.extend(was_hidden.then_some((Expiry::Visibility(number), None)));
@@ -114,7 +120,7 @@ impl Queue {
 
     fn deliver(&mut self, mut effects: Effects<Reply>) -> Effects<Reply> {
         while let Some(&(session, ms)) = self.receivers.front()
-            && let Some(message) = self.take(ms, &mut effects)
+            && let Some(message) = self.take_oldest(ms, &mut effects)
         {
             self.receivers.pop_front();
             effects.replies.push((session, message));
@@ -143,7 +149,7 @@ impl Store for Queue {
                 self.receivers.push_back((session, ms));
                 return self.deliver(effects);
             }
-            Request::TryReceive(ms) => self.take(ms, &mut effects).unwrap_or(Reply::Empty),
+            Request::TryReceive(ms) => self.take_oldest(ms, &mut effects).unwrap_or(Reply::Empty),
             Request::Ack(number) => {
                 self.reveal(number, &mut effects);
                 Reply::Done(self.messages.remove(&number).is_some())

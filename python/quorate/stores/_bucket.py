@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from .._ambient import note_order
 from .._context import refuse
+from .._environment import settings
 from .._nodes import local
-from .._values import Token, known, tokens
-from ._node import Store, as_list, command, form, incomplete
+from .._values import Token, encode, known, tokens
+from ._node import Store, as_list, command, form, incomplete, retried
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from typing import ClassVar
+
     from .._types import Reply
 
 
@@ -29,8 +33,19 @@ class PreconditionFailed(Exception):
 
 
 @known
-class NoSuchKey(PreconditionFailed):
+class NoSuchKey(Exception):
     """404: a write with `if_match` has found no object."""
+
+
+@known
+class ConditionalRequestConflict(Exception):
+    """409: a conditional write has overlapped another write of its key. It has had no effect, and may be repeated."""
+
+
+@form
+def _keys(reply: Any) -> list[str]:
+    note_order(list(reply))
+    return list(reply)
 
 
 @form
@@ -46,16 +61,38 @@ def _written(reply: Any) -> Any:
 
 
 class Bucket(Store):
-    """`Bucket.one(objects={"head": 0})`. A key is a string."""
+    """`Bucket.one(objects={"head": 0})`. A key is a string.
+
+    boto3 raises a `ClientError` with a code, and here each code is a class. For a server that never answers 409, pass
+    `conflicts=False`. For one whose lists show a single moment, pass `pages=False`.
+    """
 
     _kind = "bucket"
     _shown_as = {"stored": "objects"}
     _tokens = {"Digest": "the tag of"}
+    _has_conflicts: ClassVar[bool] = False
+    _has_pages: ClassVar[bool] = False
 
     @classmethod
-    def _configure(cls, objects: Any = None) -> dict[str, Any]:
+    def _configure(
+        cls, objects: Any = None, retries: int = 2, conflicts: bool = True, pages: bool = True
+    ) -> dict[str, Any]:
+        if type(conflicts) is not bool or type(pages) is not bool:
+            refuse("`conflicts` and `pages` are True or False")
         tokens.update(cls._tokens)
-        return {"_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})]}
+
+        rules = {"_has_conflicts": conflicts, "_has_pages": pages}
+        if settings.has_former_orders():
+            rules = {}
+            NoSuchKey.__bases__ = (PreconditionFailed,)
+        return retried(retries) | {
+            "_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})],
+            **rules,
+        }
+
+    @classmethod
+    def _answers_at_once(cls) -> bool:
+        return not (cls._has_conflicts or cls._has_pages)
 
     @classmethod
     def _label_answer(cls, name: str, value: Any, error: BaseException | None) -> str | None:
@@ -64,6 +101,9 @@ class Bucket(Store):
         if name == "execute" and type(value) is Token:
             return f"returns the tag of {value[1]!r}"
         return super()._label_answer(name, value, error)
+
+    def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
+        return super()._ask_about_contents({**question, "rules": encode((self._has_conflicts, self._has_pages))})
 
     @property
     def objects(self) -> dict[str, Any]:
@@ -79,7 +119,7 @@ class Bucket(Store):
     def put(self, key: str, content: Any, *, if_match: Any = None, if_none_match: bool = False) -> Reply[Any]:
         """The new tag. `if_match` is the tag that the object must have. With `if_none_match` it must be missing.
 
-        Raises `PreconditionFailed` if the condition is false.
+        A write with a condition can raise each of the three errors below.
         """
         if if_none_match and if_match is not None:
             refuse("`if_match` and `if_none_match` exclude each other")
@@ -88,10 +128,10 @@ class Bucket(Store):
 
     @local
     def delete(self, key: str, *, if_match: Any = None) -> Reply[Any]:
-        """Deletes an object. With `if_match`, raises `PreconditionFailed` unless the object has that tag."""
+        """Deletes an object. `if_match` is a condition, as for `put`."""
         return command(self, _written, ("Delete", key, if_match))
 
     @local
     def list_keys(self, prefix: str = "") -> Reply[list[str]]:
-        """The keys that begin with `prefix`, sorted."""
-        return command(self, as_list, ("List", prefix))
+        """The keys that begin with `prefix`, sorted. They come from all pages, and each page shows its own moment."""
+        return command(self, _keys if settings.has_tokens else as_list, ("List", prefix))

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from .._context import PROPERTY, context, refuse
-from .._environment import milliseconds, note_duration
-from .._nodes import local
-from ._node import Store, as_is, command, flag, number
+from .._environment import milliseconds, note_duration, settings
+from .._nodes import action, label, local
+from .._values import decode, encode
+from ._node import Store, as_is, command, flag, form, number, retried
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Literal, overload
+    from typing import Any, ClassVar, Literal, overload
 
     from .._types import Reply
 
@@ -33,20 +34,63 @@ class _Messages(dict):  # type: ignore[type-arg]
         return not self == other
 
 
+@form
+def _accepted(_: Any) -> bool:
+    return True
+
+
+def _without_result(queue: Any, request: tuple[Any, ...]) -> Reply[bool]:
+    """SQS does not say what these requests have found. boto3 returns a response, which is always true."""
+    return command(queue, flag if settings.has_former_orders() else _accepted, request)
+
+
+class _Actions:
+    """What the queue does by itself. `models/stores/python/queue.rs` has the rules."""
+
+    @action(over=lambda self: self._detours(), fair=False)
+    def take_detour(self: Any, option: Any) -> None:
+        self.continue_command(option)
+
+    @action(when=lambda self: self._stored_part("misses") == ("Ongoing",))
+    @label("short polls stop missing messages")
+    def end_misses(self: Any) -> None:
+        self.continue_command(("EndMisses",))
+
+
 class Queue(Store):
-    """`Queue.one(messages=["job"])`. A message that is not acknowledged in time is delivered again."""
+    """`Queue.one(messages=["job"])`. A message that is not acknowledged in time is delivered again.
+
+    It is a standard queue of SQS, which delivers its messages in any order. `duplicates` is how often in a run it also
+    delivers a message that is hidden or acknowledged.
+
+    With `fifo` it is a FIFO queue with one group of messages. That has no such duplicates, delivers its oldest message
+    first, and delivers no other while that one is hidden.
+    """
 
     _kind = "queue"
     _shown_as = {"stored": "messages"}
+    _is_fifo: ClassVar[bool] = False
+    _duplicates_max: ClassVar[int] = 0
 
     @classmethod
-    def _configure(cls, messages: Any = ()) -> dict[str, Any]:
+    def _configure(
+        cls, messages: Any = (), retries: int = 2, fifo: bool = False, duplicates: int = 1
+    ) -> dict[str, Any]:
         if isinstance(messages, dict):
             if any(number not in messages for number in range(1, len(messages) + 1)):
                 refuse("the numbers of `messages` count from 1; a list of the bodies is simpler")
             messages = [messages[number] for number in range(1, len(messages) + 1)]
+        if type(fifo) is not bool:
+            refuse(f"`fifo` is True or False, not {fifo!r}")
+        if type(duplicates) is not int or not 0 <= duplicates < 2**32:
+            refuse(f"`duplicates` is a whole number from 0, not {duplicates!r}")
         note_duration(milliseconds(_VISIBILITY))
-        return {"_first_commands": [("Put", body) for body in messages]}
+
+        kind: dict[str, Any] = {}
+        if not settings.has_former_orders():
+            actions = {"take_detour": _Actions.take_detour, "end_misses": _Actions.end_misses}
+            kind = {"_is_fifo": fifo, "_duplicates_max": 0 if fifo else duplicates, **actions}
+        return retried(retries) | {"_first_commands": [("Put", body) for body in messages], **kind}
 
     @classmethod
     def _countdown(cls) -> str:
@@ -54,7 +98,26 @@ class Queue(Store):
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        return ["a queue that reorders messages, or delivers one after its acknowledgement"]
+        if cls._is_fifo or settings.has_former_orders():
+            return []
+        return [
+            f"more duplicates of hidden or acknowledged messages than `Queue.one(duplicates={cls._duplicates_max})`"
+        ]
+
+    @classmethod
+    def _label(cls, name: str, arguments: dict[str, Any]) -> Any:
+        return super()._label("continue_command" if name == "take_detour" else name, arguments)
+
+    def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
+        if settings.has_former_orders():
+            return super()._ask_about_contents(question)
+        rules = ("Fifo" if self._is_fifo else "Standard",), self._duplicates_max, settings.is_timed()
+        return super()._ask_about_contents({**question, "rules": encode(rules)})
+
+    def _detours(self) -> list[Any]:
+        question = {"action": "read", "client": encode(self.me), "command": encode(("Detours",))}
+        ((_, (_, steps)),) = decode(self._ask_about_contents(question)["replies"])
+        return list(steps)
 
     @property
     def messages(self) -> dict[int, Any]:
@@ -77,23 +140,23 @@ class Queue(Store):
 
     @local
     def receive(self, visibility: float = _VISIBILITY, *, wait: bool = True) -> Reply[Any]:
-        """The number and the body of the oldest visible message, which is hidden for `visibility` seconds.
+        """The number and the body of a visible message, which is hidden for `visibility` seconds.
 
-        Without `wait`, None if there is none.
+        Without `wait` it is a short poll, which may return None even if a message is visible.
         """
         return command(self, as_is, ("Receive" if wait else "TryReceive", milliseconds(visibility)), blocks=wait)
 
     @local
     def ack(self, number: int) -> Reply[bool]:
-        """Deletes a message, also if another consumer has it by now. Whether it existed."""
-        return command(self, flag, ("Ack", number))
+        """Deletes a message, also if another consumer has it by now. Always True, even if the message is gone."""
+        return _without_result(self, ("Ack", number))
 
     @local
     def nack(self, number: int) -> Reply[bool]:
-        """Makes a message visible at once. Whether it was hidden."""
-        return command(self, flag, ("Extend", number, 0))
+        """Makes a message visible at once. Always True."""
+        return _without_result(self, ("Extend", number, 0))
 
     @local
     def extend(self, number: int, visibility: float) -> Reply[bool]:
-        """Hides a message for this time from now on, if it is hidden."""
-        return command(self, flag, ("Extend", number, milliseconds(visibility)))
+        """Hides a message for this time from now on, if it is hidden. Always True."""
+        return _without_result(self, ("Extend", number, milliseconds(visibility)))

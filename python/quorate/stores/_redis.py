@@ -2,33 +2,48 @@
 
 from __future__ import annotations
 
+from typing import Any, NamedTuple
+
+from .._ambient import UniqueToken
 from .._clock import deadline_commands
-from .._context import Lacking, context, refuse, suggestion
+from .._context import Lacking, refuse, suggestion
 from .._environment import milliseconds, note_duration, settings
-from .._nodes import Local, label, local
+from .._nodes import Local, Ref, label, local
 from .._order import items_of
 from .._tasks.waits import running
-from .._values import known
-from ._comparisons import BYTES, FLAG, NOT_SET, expects_none, warn_of
+from .._values import decode, known
 from ._key_budget import key_budget, release_keys
-from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, observed_by, only_remote
-from ._session import Session, ignored, open_stream
+from ._late_notices import late_notices, require_notice_delay
+from ._node import (
+    Queued,
+    Store,
+    as_is,
+    as_list,
+    caveat,
+    command,
+    flag,
+    form,
+    forms,
+    number,
+    observed_by,
+    only_remote,
+    retried,
+)
+from ._session import Session, ignored, open_stream, subscribe
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable
     from datetime import timedelta
-    from typing import Any, Literal, overload
+    from typing import ClassVar, Literal, overload
 
     from .._types import Reply
-    from ._session import Stream
+    from ._session import Subscription
 
     Time = int | timedelta
 
-_DURABILITIES = ("none", "everysec", "always")
-_CONVERTED = ("HGETALL", "LRANGE", "MGET", "MSET", "PING", "PSETEX", "SET", "SETEX")
-"""The commands whose plain reply is not equal to what redis-py makes of it."""
-_REPEATS = "a command that runs twice, because redis-py repeats it after a lost connection"
+_DURABILITIES = ("snapshots", "none", "everysec", "always")
+_SOCKET_TIMEOUT = 5
 _INSTEAD = {
     "eval": "write the script as a method of a subclass",
     "lock": "use `set(name, unique_token(), nx=True, ex=...)` and `compare_and_delete`",
@@ -38,8 +53,14 @@ _INSTEAD = {
     "smembers": "use `sismember` and `scard`, or a hash",
     "transaction": "use `watch` and `multi`",
     "xadd": "it has no streams, so use a list or a `Queue`",
-    "zadd": "it has no sorted sets, so keep the scores in a hash, and sort in a method of a subclass",
 }
+
+
+@known
+class SortedSet(NamedTuple):
+    """A sorted set in `data`, and for `on_change`: `SortedSet({"member": 1})`."""
+
+    scores: dict[Any, int]
 
 
 @known
@@ -49,7 +70,7 @@ class ResponseError(Exception):
 
 @known
 class WatchError(Exception):
-    """A watched key was written, so the transaction has not run."""
+    """A watched key was written, or the connection was lost. After a lost connection the transaction may have run."""
 
 
 @form
@@ -73,6 +94,21 @@ def _pairs(reply: Any) -> dict[Any, Any]:
 
 
 @form
+def _scored(reply: Any) -> list[tuple[Any, int]]:
+    return list(zip(reply[::2], reply[1::2], strict=True))
+
+
+@form
+def _scored_lists(reply: Any) -> list[list[Any]]:
+    return list(map(list, _scored(reply)))
+
+
+@form
+def _is_ok(reply: Any) -> bool | None:
+    return reply and reply == "OK"  # type: ignore[no-any-return]
+
+
+@form
 def _payload(reply: Any) -> Any:
     return reply[2]
 
@@ -84,6 +120,17 @@ def _results(reply: Any, *names: str) -> list[Any]:
     return [forms[name](each) for name, each in zip(names, reply, strict=True)]
 
 
+_FORMS: dict[str, Any] = {
+    **dict.fromkeys(("EXPIRE", "HEXISTS", "PERSIST", "PEXPIRE", "SETNX"), flag),
+    **dict.fromkeys(("LRANGE", "MGET", "ZRANGE", "ZRANGEBYSCORE", "ZREVRANGE"), as_list),
+    **dict.fromkeys(("MSET", "PING", "PSETEX", "SETEX"), _is_set),
+    **dict.fromkeys(("ZPOPMAX", "ZPOPMIN"), _scored),
+    "HGETALL": _pairs,
+    "SET": _is_ok,
+}
+"""What `execute_command` of redis-py makes of a reply. It goes by the name, so `SET` with `GET` is a bool."""
+
+
 def _flat(mapping: dict[Any, Any]) -> list[Any]:
     if not isinstance(mapping, dict):
         refuse(f"`mapping` is a dict, not {mapping!r}")
@@ -91,9 +138,46 @@ def _flat(mapping: dict[Any, Any]) -> list[Any]:
 
 
 def _keys(keys: Any) -> list[Any]:
-    if type(keys) is tuple:
-        refuse("a tuple may be one key or several; pass a list of keys")
-    return keys if isinstance(keys, list) else [keys]
+    """As in redis-py, a tuple has several keys. A unique token stands for a string."""
+    is_one = type(keys) is UniqueToken or type(keys) is tuple and settings.has_former_orders()
+    return list(keys) if isinstance(keys, list | tuple) and not is_one else [keys]
+
+
+def _blocking_pop(store: Any, words: tuple[Any, ...]) -> Reply[Any]:
+    """The last word is the timeout in seconds. In a transaction or a script, a pop does not wait."""
+    limit = store._role._socket_timeout if type(store) is Ref else None
+    timeout = str(words[-1])
+    if limit is not None and timeout.replace(".", "", 1).isdecimal() and not 0 < float(timeout) < limit:
+        refuse(
+            f"`{words[0].lower()}` waits {f'for {timeout} s' if float(timeout) else 'forever'}, and redis-py gives up "
+            f"on its connection after a `socket_timeout` of {limit:g} s; if your client has none, write "
+            f"`Redis.one(socket_timeout=None)`, and otherwise pass a shorter timeout, such as `timeout={limit / 5:g}`"
+        )
+    return command(store, as_is, words, blocks=True)
+
+
+def _score(score: Any) -> Any:
+    """A score or a bound. A message has no floats."""
+    return (int(score) if score.is_integer() else str(score)) if type(score) is float else score
+
+
+def _scores_first(mapping: dict[Any, Any]) -> list[Any]:
+    words = _flat(mapping)
+    return [word for member, score in _scored(words) for word in (_score(score), member)]
+
+
+def _options(**options: Any) -> list[str]:
+    return [name.upper() for name, is_given in options.items() if is_given]
+
+
+def _limit(offset: int | None, count: int | None) -> list[Any]:
+    if (offset is None) != (count is None):
+        refuse("a limit needs both its first place and `num`")
+    return [] if offset is None else ["LIMIT", offset, count]
+
+
+def _read_range(store: Any, words: tuple[Any, ...], withscores: bool) -> Reply[list[Any]]:
+    return command(store, _scored if withscores else as_list, (*words, *_options(withscores=withscores)))
 
 
 def _whole(time: Any, units_per_second: int) -> Any:
@@ -115,15 +199,13 @@ def _comparison(ifeq: Any, ifne: Any, has_other_condition: bool = False) -> list
     return [word for pair in given for word in pair]
 
 
-def _conditions(nx: bool, xx: bool, gt: bool, lt: bool) -> list[str]:
-    return [word for word, is_given in (("NX", nx), ("XX", xx), ("GT", gt), ("LT", lt)) if is_given]
-
-
 def _creation(key: Any, value: Any) -> tuple[Any, ...]:
-    if not isinstance(value, dict | list | set):
+    if not isinstance(value, dict | list | set | SortedSet):
         return "SET", key, value
-    if not value:
+    if not (value.scores if isinstance(value, SortedSet) else value):
         refuse(f"`{key}` is empty, and Redis has no empty collections; leave the key out")
+    if isinstance(value, SortedSet):
+        return "ZADD", key, *_scores_first(value.scores)
     if isinstance(value, dict):
         return "HSET", key, *[word for pair in dict.items(value) for word in pair]
     return ("RPUSH", key, *value) if isinstance(value, list) else ("SADD", key, *items_of(value))
@@ -148,22 +230,44 @@ def _watching(store: Any, names: Any) -> tuple[Session, str]:
     return session, "again"
 
 
+def _while_watching(call: Awaitable[Any]) -> Any:
+    """redis-py does not repeat a command after `WATCH`. It raises `WatchError` for the lost connection."""
+    return call if settings.has_former_orders() else _with_watch_error(call)
+
+
+async def _with_watch_error(call: Awaitable[Any]) -> Any:
+    try:
+        return await call
+    except ConnectionError:
+        raise WatchError("the connection is lost while keys are watched") from None
+
+
 class Redis(Store):
     """`Redis.one(data={"n": 0}, ttl={"n": 30_000}, durability="none")`. A value keeps its Python type.
 
+    Results are those of redis-py with `decode_responses=True`, but for two differences. A number that you store comes
+    back as a number, and not as a string. A score is an int, and not a float.
+
     In `data`, a dict becomes a hash, and lists and sets become those of Redis. `ttl` is in milliseconds.
+
+    As in redis-py, a call is repeated after a lost connection, up to `retries` times. `retries=0` switches that off.
 
     `on_change` is a method of the history. It gets `client, key, old, new` for each value that a command or an expiry
     changes, also within `multi`. A missing value is None, and so is the client of an expiry. A restart reports nothing.
 
     Without timed mode a key with a time to live may expire at any moment. With `expiries`, that happens only so often.
     Otherwise a key then lasts until the client that has set its time loses the connection.
+
+    `socket_timeout` is that of the client, in seconds or None. A blocking pop that may wait so long is refused.
+    `notice_delay` is how many seconds after its deadline the server may find an expired key, and notify `__keyspace__`.
     """
 
     _kind = "redis"
     _shown_as = {"stored": "data"}
-    _method_caveat = None
+    _method_refusal = None
     _expires_on_access = True
+    _socket_timeout: ClassVar[float | None] = None
+    _notice_delay_ms: ClassVar[int | None] = None
 
     @classmethod
     def _unknown(cls, name: str) -> str:
@@ -176,12 +280,22 @@ class Redis(Store):
         cls,
         data: Any = None,
         ttl: Any = None,
-        durability: str = "none",
+        durability: str = "snapshots",
         on_change: Any = None,
         expiries: int | None = None,
+        retries: int = 10,
+        socket_timeout: float | None = _SOCKET_TIMEOUT,
+        notice_delay: float | None = None,
     ) -> dict[str, Any]:
         if durability not in _DURABILITIES:
             refuse(f"`durability` is one of {', '.join(_DURABILITIES)}{suggestion(str(durability), _DURABILITIES)}")
+        if socket_timeout is not None and not milliseconds(socket_timeout):
+            refuse("`socket_timeout` is a number of seconds above 0, or None")
+        if durability == "snapshots":
+            # A snapshot has the keys of some earlier moment, as the append-only file has after a power loss.
+            durability = "none" if settings.has_former_orders() else "everysec"
+        client = {"_socket_timeout": None if settings.has_former_orders() else socket_timeout}
+
         first = [_creation(key, value) for key, value in dict.items(data or {})]
         for key, ms in dict.items(ttl or {}):
             if key not in (data or {}) or type(ms) is not int or ms <= 0:
@@ -189,12 +303,18 @@ class Redis(Store):
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
         budget = cls._with_budget(expiries, key_budget(expiries))
-        return {"_first_commands": first, "_durability": durability, **observed_by(on_change), **budget}
+        options = {**client, **late_notices(notice_delay), **observed_by(on_change), **budget, **retried(retries)}
+        return {"_first_commands": first, "_durability": durability, **options}
 
     @classmethod
     def _omissions(cls) -> list[str]:
         is_limited = cls._has_budget and not settings.is_timed()
         return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
+
+    @classmethod
+    def _fails_with_none(cls, message: dict[str, Any]) -> bool:
+        its_form = decode(message.get("Execute", {}).get("form"))
+        return its_form in ((_true_or_none.__name__,), (_is_ok.__name__,)) and not settings.has_former_orders()
 
     @classmethod
     def _countdown(cls) -> str:
@@ -209,17 +329,11 @@ class Redis(Store):
             super()._act("catch_up", {})
         return super()._act(action, fields)
 
-    def _name_assumptions(self, has_crashed: bool) -> None:
-        super()._name_assumptions(has_crashed)
-        warn_of(BYTES)
-        if has_crashed and any(settings.is_connected(self.me, node) for node in context.nodes):
-            caveat("not-explored", _REPEATS)
-
-    def disconnected(self) -> None:
-        super().disconnected()
-        caveat("not-explored", _REPEATS)
+    def _close_connection(self, fields: dict[str, Any]) -> bool:
+        lingers = super()._close_connection(fields)
         if self._has_budget:
             release_keys(self)
+        return lingers
 
     @property
     def data(self) -> dict[Any, Any]:
@@ -228,12 +342,15 @@ class Redis(Store):
 
     @local
     def execute_command(self, *words: Any) -> Reply[Any]:
-        """Any command that the model has, with the plain reply: `execute_command("GETSET", "k", 1)`."""
+        """Any command that the model has, with the result of redis-py: `execute_command("GETSET", "k", 1)`."""
         if not words or type(words[0]) is not str or words[0].upper() in ("MULTI", "WATCH", "SUBSCRIBE"):
             refuse("expected the name of a command; for sessions use `watch`, `multi` and `subscribe`")
-        if words[0].upper() in _CONVERTED:
-            caveat("warning", f"`execute_command` returns the plain reply to {words[0]}, which redis-py converts")
-        return command(self, as_is, words, blocks=words[0].upper() in ("BLMOVE", "BLPOP", "BRPOP"))
+        name = words[0].upper()
+        if name in ("BLMOVE", "BLPOP", "BRPOP") and len(words) > 2:
+            return _blocking_pop(self, words)
+        if name in ("ZRANGE", "ZRANGEBYSCORE", "ZREVRANGE") and "WITHSCORES" in [str(it).upper() for it in words[4:]]:
+            return command(self, _scored_lists, words)
+        return command(self, as_is if settings.has_former_orders() else _FORMS.get(name, as_is), words)
 
     @local
     def get(self, name: Any) -> Reply[Any]:
@@ -242,10 +359,8 @@ class Redis(Store):
 
     @local
     def mget(self, keys: Any, *args: Any) -> Reply[list[Any]]:
-        """`keys` is a list, or the first key. The values, with None for each missing key."""
-        if type(keys) is tuple and not args:
-            caveat("warning", "`mget` has taken a tuple for one key, and redis-py takes it for several; pass a list")
-        names = *(keys if isinstance(keys, list) else [keys]), *args
+        """`keys` is a list or a tuple of keys, or the first key. The values, with None for each missing key."""
+        names = *_keys(keys), *args
         return command(self, as_list, ("MGET", *names)) if names else command(self, _no_items, ("PING",))
 
     @local
@@ -276,7 +391,7 @@ class Redis(Store):
             xx: bool = ...,
             keepttl: bool = ...,
             get: Literal[False] = ...,
-        ) -> Reply[bool]: ...
+        ) -> Reply[bool | None]: ...
 
         @overload
         def set(
@@ -309,21 +424,15 @@ class Redis(Store):
         ifeq: Any = None,
         ifne: Any = None,
     ) -> Reply[Any]:
-        """Whether the key was set, or with `get` its old value. It lives `ex` seconds, or `px` milliseconds.
+        """True if the key was set, and otherwise None. With `get`, its old value instead.
 
-        `ifeq` sets it only if it has that value, and `ifne` only if it does not. Otherwise the result is None.
-
-        Where redis-py returns None because of `nx` or `xx`, this returns False. A model that compares the result with
-        None, and never with False, gets None.
+        It lives `ex` seconds, or `px` milliseconds. `ifeq` sets it only if it has that value, and `ifne` only if it
+        does not.
         """
         comparison = _comparison(ifeq, ifne, bool(nx or xx))
-        its_form: Any = as_is if get else _true_or_none if comparison else _is_set
-        if (nx or xx) and not get:
-            if expects_none():
-                its_form = _true_or_none
-            else:
-                warn_of(NOT_SET)
-        flags = [word for word, is_given in (("NX", nx), ("XX", xx), ("KEEPTTL", keepttl), ("GET", get)) if is_given]
+        may_be_none = comparison or (nx or xx) and not settings.has_former_orders()
+        its_form: Any = as_is if get else _true_or_none if may_be_none else _is_set
+        flags = _options(nx=nx, xx=xx, keepttl=keepttl, get=get)
         times = [
             word for pair in (("PX", _whole(px, 1000)), ("EX", _whole(ex, 1))) if pair[1] is not None for word in pair
         ]
@@ -386,14 +495,14 @@ class Redis(Store):
         With `nx` it must have no time to live, and with `xx` it must have one. With `gt` the new time must be longer
         than what it has left, and with `lt` shorter. Those two need timed mode.
         """
-        return command(self, flag, ("EXPIRE", name, _whole(time, 1), *_conditions(nx, xx, gt, lt)))
+        return command(self, flag, ("EXPIRE", name, _whole(time, 1), *_options(nx=nx, xx=xx, gt=gt, lt=lt)))
 
     @local
     def pexpire(
         self, name: Any, time: Time, nx: bool = False, xx: bool = False, gt: bool = False, lt: bool = False
     ) -> Reply[bool]:
         """Like `expire`, in milliseconds."""
-        return command(self, flag, ("PEXPIRE", name, _whole(time, 1000), *_conditions(nx, xx, gt, lt)))
+        return command(self, flag, ("PEXPIRE", name, _whole(time, 1000), *_options(nx=nx, xx=xx, gt=gt, lt=lt)))
 
     @local
     def pttl(self, name: Any) -> Reply[int]:
@@ -439,10 +548,9 @@ class Redis(Store):
         return command(self, number, ("HLEN", name))
 
     @local
-    def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[bool]:
-        """Sets the field if it is missing. Whether it was set."""
-        warn_of(FLAG)
-        return command(self, flag, ("HSETNX", name, key, value))
+    def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[int]:
+        """Sets the field if it is missing. Returns 1 if it was set, and otherwise 0."""
+        return command(self, flag if settings.has_former_orders() else number, ("HSETNX", name, key, value))
 
     @local
     def hincrby(self, name: Any, key: Any, amount: int = 1) -> Reply[int]:
@@ -487,19 +595,19 @@ class Redis(Store):
     @local
     def blpop(self, keys: Any, timeout: float | None = 0) -> Reply[tuple[Any, Any] | None]:
         """Waits for an item in a list, or in any of several. Returns its key and the item, or None after `timeout`."""
-        return command(self, as_is, ("BLPOP", *_keys(keys), _seconds(timeout)), blocks=True)
+        return _blocking_pop(self, ("BLPOP", *_keys(keys), _seconds(timeout)))
 
     @local
     def brpop(self, keys: Any, timeout: float | None = 0) -> Reply[tuple[Any, Any] | None]:
         """Like `blpop`, for the last item."""
-        return command(self, as_is, ("BRPOP", *_keys(keys), _seconds(timeout)), blocks=True)
+        return _blocking_pop(self, ("BRPOP", *_keys(keys), _seconds(timeout)))
 
     @local
     def blmove(
         self, first_list: Any, second_list: Any, timeout: float, src: str = "LEFT", dest: str = "RIGHT"
     ) -> Reply[Any]:
         """Like `lmove`, and waits for an item. None after `timeout` seconds; 0 waits forever."""
-        return command(self, as_is, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)), blocks=True)
+        return _blocking_pop(self, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)))
 
     @local
     def lrem(self, name: Any, count: int, value: Any) -> Reply[int]:
@@ -527,10 +635,9 @@ class Redis(Store):
         return command(self, number, ("SREM", name, *values))
 
     @local
-    def sismember(self, name: Any, value: Any) -> Reply[bool]:
-        """Whether the set has the value."""
-        warn_of(FLAG)
-        return command(self, flag, ("SISMEMBER", name, value))
+    def sismember(self, name: Any, value: Any) -> Reply[int]:
+        """1 if the set has the value, and otherwise 0."""
+        return command(self, flag if settings.has_former_orders() else number, ("SISMEMBER", name, value))
 
     @local
     def scard(self, name: Any) -> Reply[int]:
@@ -538,19 +645,131 @@ class Redis(Store):
         return command(self, number, ("SCARD", name))
 
     @local
+    def zadd(
+        self,
+        name: Any,
+        mapping: dict[Any, Any],
+        nx: bool = False,
+        xx: bool = False,
+        ch: bool = False,
+        incr: bool = False,
+        gt: bool = False,
+        lt: bool = False,
+    ) -> Reply[Any]:
+        """Gives members of a sorted set their scores, which are whole numbers. Returns how many are new.
+
+        `nx` only adds members, and `xx` only updates them. `gt` only raises a score, and `lt` only lowers it. With
+        `ch`, changed members count too. `incr` adds to one score, and returns the sum, or None if a condition is false.
+        """
+        options = _options(nx=nx, xx=xx, ch=ch, incr=incr, gt=gt, lt=lt)
+        if not mapping or nx + gt + lt > 1 or nx and xx or incr and len(mapping) > 1:
+            refuse(
+                "`zadd` needs a member, and exactly one with `incr`; `nx` excludes `xx`, `gt` and `lt`, "
+                "and `gt` excludes `lt`"
+            )
+        return command(self, as_is, ("ZADD", name, *options, *_scores_first(mapping)))
+
+    @local
+    def zincrby(self, name: Any, amount: float, value: Any) -> Reply[int]:
+        """The new score. A missing member counts as 0."""
+        return command(self, number, ("ZINCRBY", name, _score(amount), value))
+
+    @local
+    def zrem(self, name: Any, *values: Any) -> Reply[int]:
+        """The number of members that were removed."""
+        return command(self, number, ("ZREM", name, *values))
+
+    @local
+    def zscore(self, name: Any, value: Any) -> Reply[int | None]:
+        """The score of a member, or None."""
+        return command(self, as_is, ("ZSCORE", name, value))
+
+    @local
+    def zcard(self, name: Any) -> Reply[int]:
+        """The number of members."""
+        return command(self, number, ("ZCARD", name))
+
+    @local
+    def zcount(self, name: Any, min: Any, max: Any) -> Reply[int]:
+        """How many scores are between two bounds, including both. `"(5"` excludes 5, and `"-inf"` is no bound."""
+        return command(self, number, ("ZCOUNT", name, _score(min), _score(max)))
+
+    @local
+    def zrank(self, name: Any, value: Any) -> Reply[int | None]:
+        """The place of a member from 0, or None. Members are in the order of their scores, and then of their bytes."""
+        return command(self, as_is, ("ZRANK", name, value))
+
+    @local
+    def zrevrank(self, name: Any, value: Any) -> Reply[int | None]:
+        """Like `zrank`, from the highest score."""
+        return command(self, as_is, ("ZREVRANK", name, value))
+
+    @local
+    def zrange(
+        self,
+        name: Any,
+        start: Any,
+        end: Any,
+        desc: bool = False,
+        withscores: bool = False,
+        *,
+        byscore: bool = False,
+        offset: int | None = None,
+        num: int | None = None,
+    ) -> Reply[list[Any]]:
+        """The members between two places, or with `byscore` between two bounds. `desc` begins at the highest score.
+
+        With `withscores`, each is a pair of a member and its score. `offset` and `num` need `byscore`.
+        """
+        options = *_options(byscore=byscore, rev=desc), *_limit(offset, num)
+        return _read_range(self, ("ZRANGE", name, _score(start), _score(end), *options), withscores)
+
+    @local
+    def zrevrange(self, name: Any, start: int, end: int, withscores: bool = False) -> Reply[list[Any]]:
+        """Like `zrange` with `desc`."""
+        return _read_range(self, ("ZREVRANGE", name, start, end), withscores)
+
+    @local
+    def zrangebyscore(
+        self, name: Any, min: Any, max: Any, start: int | None = None, num: int | None = None, withscores: bool = False
+    ) -> Reply[list[Any]]:
+        """The members between two bounds. Of those it skips `start`, and returns at most `num`."""
+        return _read_range(self, ("ZRANGEBYSCORE", name, _score(min), _score(max), *_limit(start, num)), withscores)
+
+    @local
+    def zremrangebyrank(self, name: Any, min: int, max: int) -> Reply[int]:
+        """Removes the members between two places, including both. Returns their number."""
+        return command(self, number, ("ZREMRANGEBYRANK", name, _score(min), _score(max)))
+
+    @local
+    def zremrangebyscore(self, name: Any, min: Any, max: Any) -> Reply[int]:
+        """Removes the members between two bounds. Returns their number."""
+        return command(self, number, ("ZREMRANGEBYSCORE", name, _score(min), _score(max)))
+
+    @local
+    def zpopmin(self, name: Any, count: int | None = None) -> Reply[list[tuple[Any, int]]]:
+        """Removes the first member, or the first `count`. Returns each with its score."""
+        return command(self, _scored, ("ZPOPMIN", name) if count is None else ("ZPOPMIN", name, count))
+
+    @local
+    def zpopmax(self, name: Any, count: int | None = None) -> Reply[list[tuple[Any, int]]]:
+        """Like `zpopmin`, from the highest score."""
+        return command(self, _scored, ("ZPOPMAX", name) if count is None else ("ZPOPMAX", name, count))
+
+    @local
     def publish(self, channel: Any, message: Any) -> Reply[int]:
         """The number of subscribers. A message without one is gone."""
         return command(self, number, ("PUBLISH", channel, message))
 
     @local
-    def subscribe(self, channel: Any) -> Awaitable[Stream[Any]]:
-        """The messages from now on. The channel `__keyspace__` gets each key that is written or expires.
+    def subscribe(self, channel: Any) -> Awaitable[Subscription[Any]]:
+        """Sends `SUBSCRIBE`, and returns at once, as in redis-py. To miss no message, await its `confirmed()`.
 
-        That is like `CLIENT TRACKING ON BCAST`.
+        The channel `__keyspace__` gets each key that is written or expires. That is like `CLIENT TRACKING ON BCAST`.
         """
-        if channel == "__keyspace__" and settings.is_timed():
-            caveat("not-explored", "the notice of an expiry that comes late, as it does from a Redis with many keys")
-        return open_stream(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)
+        require_notice_delay(only_remote(self, "subscribe"), channel)
+        opening: Any = open_stream if settings.has_former_orders() else subscribe
+        return opening(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)  # type: ignore[no-any-return]
 
     @local
     async def watch(self, *names: Any) -> Session:
@@ -559,7 +778,8 @@ class Redis(Store):
         A call with the same keys as the first is the next attempt of a loop, and starts over.
         """
         session, opens = _watching(only_remote(self, "watch"), names)
-        await session.call(ignored, ("WATCH", *names), opens=opens)
+        watching = session.call(ignored, ("WATCH", *names), opens=opens)
+        await (watching if opens == "again" else _while_watching(watching))
         return session
 
     @local
@@ -573,7 +793,7 @@ class Redis(Store):
     def multi(self, watch: Session | None, *calls: tuple[Any, ...]) -> Reply[list[Any]]:
         """Runs calls such as `("set", "k", 1)` in one step. `watch` is the result of `watch`, or None.
 
-        Raises `WatchError` if a watched key was written.
+        Raises `WatchError` if a watched key was written, and also if the connection of the `watch` is lost.
         """
         commands, names = [], []
         for name, *args in calls:
@@ -589,7 +809,7 @@ class Redis(Store):
         if watch.is_replaced:
             caveat("warning", "a task has watched the same keys again, which starts over; pass its last `watch`")
         _remember(self, None)
-        return watch.call(_results, ("MULTI", *commands), *names)  # type: ignore[return-value]
+        return _while_watching(watch.call(_results, ("MULTI", *commands), *names))  # type: ignore[no-any-return]
 
     @label("DEL {key} if it is {value}")
     def compare_and_delete(self, key: Any, value: Any) -> Reply[bool]:

@@ -13,7 +13,7 @@ class Client(Node):
             await wait_for(queue.receive(), 1)
         await sleep(60)
         await queue.put("job")
-        self.done = await queue.receive(wait=False) is not None
+        self.done = await wait_for(queue.receive(), 1) is not None
 
 
 queue = stores.Queue.one()

@@ -56,7 +56,7 @@ class Client(Node):
         self.done = True
 
 db = stores.Sql.one(rows={{("t", 0): {{"n": 0}}}})
-redis = stores.Redis.one()
+redis = stores.Redis.one(socket_timeout=None)
 backend = Backend.one()
 apis = Api.many(2 if param("apart", False) else 1)
 clients = Client.many({count}, symmetric={clients == SYMMETRIC})

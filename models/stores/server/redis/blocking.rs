@@ -96,6 +96,11 @@ impl<S: PartialEq> Blocked<S> {
         self.waiters.extract_if(.., |waiter| waiter.session == *session).next()
     }
 
+    #[cfg(feature = "python")]
+    pub(super) fn keys(&self) -> impl Iterator<Item = &Word> {
+        self.waiters.iter().flat_map(|waiter| &waiter.pop.keys)
+    }
+
     /// Notes the list that a command has created, if a client waits for it.
     pub(super) fn note_ready(&mut self, keys: &Keys) {
         for key in self.waiters.iter().flat_map(|waiter| &waiter.pop.keys) {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use quorate::model::Refusal;
 use serde::Serialize;
 
+use super::sorted::{self, Scores};
 use super::wire::Reply;
 use crate::deadlines::Deadlines;
 use crate::server::Word;
@@ -29,7 +30,7 @@ pub enum Problem {
 #[doc(hidden)]
 pub type Executed<T = Reply> = Result<T, Problem>;
 
-fn error<T>(message: &str) -> Executed<T> {
+pub(super) fn error<T>(message: &str) -> Executed<T> {
     Err(Problem::Error(message.to_owned()))
 }
 
@@ -37,11 +38,11 @@ fn wrong_type<T>() -> Executed<T> {
     error("WRONGTYPE Operation against a key holding the wrong kind of value")
 }
 
-fn number(text: &Word) -> Executed<i64> {
+pub(super) fn number(text: &Word) -> Executed<i64> {
     text.number().map_or_else(|| error("ERR value is not an integer or out of range"), Ok)
 }
 
-fn count(count: impl TryInto<i64>) -> Executed {
+pub(super) fn count(count: impl TryInto<i64>) -> Executed {
     Ok(Reply::Number(count.try_into().unwrap_or(i64::MAX)))
 }
 
@@ -99,6 +100,11 @@ pub(crate) enum Data {
     Hash(Vec<(Word, Word)>),
     List(VecDeque<Word>),
     Set(BTreeSet<Word>),
+    Sorted(#[serde(serialize_with = "by_score")] Scores),
+}
+
+fn by_score<S: serde::Serializer>(scores: &Scores, to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(sorted::in_order(scores, false).into_iter().map(|(score, member)| (member, score)))
 }
 
 impl Data {
@@ -108,6 +114,7 @@ impl Data {
             Self::Hash(fields) => Some(fields.len()),
             Self::List(items) => Some(items.len()),
             Self::Set(members) => Some(members.len()),
+            Self::Sorted(scores) => Some(scores.len()),
         }
     }
 }
@@ -271,13 +278,15 @@ impl Keys {
             ("SREM", [_, ..]) => self.members(key, |set| changed(args.iter().filter(|it| set.remove(it)).count())),
             ("SISMEMBER", [member]) => self.members(key, |set| read(count(set.contains(member))?)),
             ("SCARD", []) => self.members(key, |set| read(count(set.len())?)),
-            _ => return None,
+            _ => sorted::Command::parse(name, args)?
+                .and_then(|command| self.sorted_set(key, |scores| command.apply(scores))),
         })
     }
 
     collection!(hash, Hash, Vec<(Word, Word)>);
     collection!(list, List, VecDeque<Word>);
     collection!(members, Set, BTreeSet<Word>);
+    collection!(sorted_set, Sorted, Scores);
 
     pub(crate) fn remove(&mut self, key: &Word) -> Option<Data> {
         self.set_ttl(key, None);

@@ -1,4 +1,4 @@
-//! A Redis server: strings, hashes, lists and sets, expiry, transactions, and publish and subscribe.
+//! A Redis server: strings, hashes, lists, sets and sorted sets, expiry, transactions, and publish and subscribe.
 //!
 //! Source: the command pages of redis.io. `quorate conform redis` compares the model with the server. A command that
 //! the model lacks is a [`Refusal`].
@@ -10,7 +10,10 @@
 //! | hashes | `HGET`, `HEXISTS`, `HLEN`, `HGETALL`, `HSET`, `HSETNX`, `HINCRBY`, `HDEL` |
 //! | lists | `LPUSH`, `RPUSH`, `LPOP`, `RPOP`, `LMOVE`, `LREM`, `LLEN`, `LRANGE`, `BLPOP`, `BRPOP`, `BLMOVE` |
 //! | sets | `SADD`, `SREM`, `SISMEMBER`, `SCARD` |
+//! | sorted sets | `ZADD`, `ZINCRBY`, `ZREM`, `ZSCORE`, `ZCARD`, `ZCOUNT`, `ZRANK`, `ZREVRANK`, `ZRANGE`, `ZREVRANGE`, `ZRANGEBYSCORE`, `ZREMRANGEBYRANK`, `ZREMRANGEBYSCORE`, `ZPOPMIN`, `ZPOPMAX` |
 //! | sessions | `PING`, `WATCH`, `UNWATCH`, `PUBLISH`, `SUBSCRIBE` |
+//!
+//! A score of a sorted set must be a whole number.
 //!
 //! `DELEX` and `SET` with `IFEQ` or `IFNE` are those of Redis 8.4. They also stand for the scripts that
 //! [release](Request::compare_and_delete) and [renew](Request::compare_and_expire) a lock on an older server.
@@ -21,6 +24,7 @@
 
 mod blocking;
 mod keys;
+mod sorted;
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +36,7 @@ use self::blocking::{Blocked, Pop, Waiter};
 pub(crate) use self::keys::{Data, Keys};
 #[doc(hidden)]
 pub use self::keys::{Executed, Problem};
+pub(crate) use self::sorted::in_order;
 pub use self::wire::{Reply, Request};
 use super::{Effects, Expiry, Session, Store, Word};
 use crate::deadlines::Deadlines;
@@ -220,6 +225,19 @@ impl<S: Clone + Ord> Redis<S> {
     pub fn expire_key(&mut self, key: &Word) -> Effects<Reply, S> {
         self.keys.remove(key);
         self.finish(None)
+    }
+
+    /// Sends the subscribers of [`WRITES`] a notice of an expiry that has happened earlier.
+    #[cfg(feature = "python")]
+    pub(crate) fn notify_of(&mut self, key: Word) -> Effects<Reply, S> {
+        self.published.push((WRITES.into(), key));
+        self.announce(Effects::default())
+    }
+
+    /// The keys that a session watches, or waits for in a pop.
+    #[cfg(feature = "python")]
+    pub(crate) fn awaited_keys(&self) -> impl Iterator<Item = &Word> {
+        self.watches.values().flat_map(|watch| &watch.keys).chain(self.blocked.keys())
     }
 
     /// Ends a step: serves the clients that wait, informs watchers and subscribers, and updates the timers.
