@@ -233,8 +233,7 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
         if not role._is_ordered and not settings.has_former_orders():
-            # With one more than the store keeps, it notices that a run has passed the bound.
-            connection["strands"] = min(settings.late + 2, _STRANDED_MAX)
+            connection["strands"] = min(settings.late + 1, _STRANDED_MAX)
             connection["duplicates"] = pair in settings.connections_for_faults
     elif not stores and pair[0] != pair[1] and not settings.has_former_rules():
         called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]

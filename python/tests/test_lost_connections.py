@@ -34,7 +34,7 @@ class LateRequests(StoreCase):
         for store, calls in WRITES.items():
             with self.subTest(store):
                 self.read_back(store, *calls)
-                self.quorate(LOSS, 1, "stays-lost is violated", "arrives")
+                self.quorate(LOSS, 1, "stays-lost is violated", ": late ")
 
     def test_so_it_can_in_a_partition_on_any_network_and_with_a_clock(self):
         store = "stores.Redis.one(retries=0)"

@@ -153,7 +153,7 @@
 //!   lost; if the server restarts first, the notice is.
 //! - It may also declare that a reset or a crash of the client *strands* the requests in flight. The protocol replaces
 //!   each by a marked message or by none, and those stay before the server's notice. They too pass a partition, and are
-//!   never dropped.
+//!   never dropped. The notice can overtake them, and the protocol then replaces them again.
 //!
 //! # Sessions
 //!

@@ -6,13 +6,15 @@
                   <----------       no row
                                     the COMMIT takes effect
 
-The cluster *strands* the requests of a connection that closes. They arrive before its notice, and the store keeps them as
-*leftovers*. At the notice, the sessions that others can notice become a leftover too. From then on the store serves the
-client's next connection, and a choice ends each leftover: a request takes effect or is lost, and the sessions close.
-In timed mode that happens within one further delay.
+The cluster *strands* the requests of a connection that closes, and they arrive before its notice. One without a session
+is then lost. But the notice can overtake it, and it stays in flight as a *late* request, among those of the next connection.
 
-Like a loop that abandons its calls, a client can leave one request more than `timing(late=)`,
-and the sessions of as many connections.
+The request of a session needs that session, so the store keeps it as a *leftover*. At the notice, the sessions that others
+can notice become a leftover too. From then on the store serves the client's next connection, and a choice ends each
+leftover: a request takes effect, or the sessions close. In timed mode that happens within one further delay.
+
+Like a loop that abandons its calls, a client can leave one request more than `timing(late=)`, and the sessions of as many
+connections.
 """
 
 from __future__ import annotations
@@ -32,7 +34,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     Json = dict[str, Any]
 
-ARRIVES, IS_LOST, CLOSES = "arrives", "is lost", "closes"
+_COMMANDS = ("Execute", "ExecuteBlocking")
+ARRIVES, CLOSES = "arrives", "closes"
 """The ends of a leftover."""
 _BEFORE_NOTICE, _DELAYED, _DUE = "before notice", "delayed", "due"
 """Its stages. One that is due ends before time passes. Without a clock none is delayed."""
@@ -42,48 +45,54 @@ _BEFORE_NOTICE, _DELAYED, _DUE = "before notice", "delayed", "due"
 class Leftover(NamedTuple):
     client: Any
     request: Opaque | None
-    """None for the sessions of a connection."""
+    """The fields of a request. None for the sessions of the connection."""
     connection: int | None = None
-    """For those sessions and their requests: distinguishes the lost connections of the client."""
+    """Distinguishes the lost connections of the client, from the notice on."""
     stage: str = _BEFORE_NOTICE
-
-    def session(self) -> Any:
-        """The encoded name of the session to which the request belongs, or None."""
-        return self.request and self.request.json.get("Execute", {}).get("session")
 
 
 def stranded(role: Any, name: str, fields: Json) -> list[Json]:
-    """The message that a request becomes when its connection closes, if it can still have an effect."""
-    if name in (HANG_UP, "EndSession") or classify(role, name, fields):
+    """What a message becomes when its connection closes, or when the notice overtakes it."""
+    match name:
+        case "Disconnected":
+            return [_marked("PassBound")]
+        case "LoseRequest":
+            return [_marked("ExecuteLate", fields["request"])]
+        case "ExecuteLate":
+            return [_marked("LoseRequest", fields["request"])]
+        case "KeepRequest" | "PassBound" | "EndSession":
+            return []
+
+    # These have no effect: they read, open a session, or ask for its next event.
+    if name == HANG_UP or classify(role, name, fields):
         return []
-    # These open a session, or read its next event.
-    if name in ("Execute", "ExecuteBlocking") and (fields["request"] is None or fields["opens"] in ("once", "again")):
+    is_command = name in _COMMANDS
+    if is_command and (fields["request"] is None or fields["opens"] in ("once", "again")):
         return []
 
     arguments = {key: value for key, value in fields.items() if key != "await" and key[0] != "~"}
-    return [{"KeepLate": {"request": encode(Opaque({name: arguments})), "~stranded": True}}]
+    has_session = is_command and fields["session"] is not None
+    return [_marked("KeepRequest" if has_session else "LoseRequest", encode(Opaque({name: arguments})))]
+
+
+def _marked(name: str, request: Any = None) -> Json:
+    return {name: {**({"request": request} if request else {}), "~stranded": True}}
 
 
 def keep(client: Any, request: Opaque) -> None:
-    if sum(bool(it.request) for it in _of(client)) > settings.late:
-        return emit(*bound_reached())
     _replace([], [Leftover(client, request)])
 
 
 def lose_connection(store: Any) -> None:
     """Handles the notice from `store.sender`."""
-    client = store.sender
-    number = _free_number(client)
-    requests = [it for it in _of(client) if it.stage == _BEFORE_NOTICE]
+    number = _free_number(store.sender)
+    requests = [it for it in _of(store.sender) if it.stage == _BEFORE_NOTICE]
     _replace(requests, [])
 
-    sessions = encode(tuple([decode(it.session()) for it in requests if it.session()]))
-    lingers = store._close_connection({"lingers_as": number, "with_late_requests": sessions})
-    _add(store, [it for it in requests if not it.session()])
-    if lingers:
-        _add(store, [it._replace(connection=number) for it in requests if it.session()])
+    sessions = tuple([decode(fields["session"]) for it in requests if it.request for fields in it.request.json.values()])
+    if store._close_connection({"lingers_as": number, "with_late_requests": encode(sessions)}):
+        _add(store, [it._replace(connection=number) for it in requests])
         _linger(store, number)
-    _offer(store)
 
 
 def make_due(store: Any, leftover: Leftover) -> None:
@@ -92,44 +101,42 @@ def make_due(store: Any, leftover: Leftover) -> None:
     _offer(store)
 
 
-def end(store: Any, how: str, leftover: Leftover) -> Any:
-    """Takes an option of the choice. Returns what the handler of a request returns."""
+def end(store: Any, how: str, leftover: Leftover) -> None:
+    """Takes an option of the choice."""
     object.__setattr__(store, "sender", leftover.client)
     _replace([leftover], [])
 
-    result = None
-    if how == ARRIVES:
-        result = _execute(store, leftover)
-    elif how == CLOSES:
+    if how == CLOSES or leftover.request is None or not _serve(store, leftover.request, leftover.connection):
         _close(store, leftover.connection)
     _offer(store)
-    return result
 
 
-def _execute(store: Any, leftover: Leftover) -> Any:
-    assert leftover.request is not None
-    ((name, fields),) = leftover.request.json.items()
-    number = _free_number(leftover.client) if leftover.connection is None else leftover.connection
+def execute(store: Any, request: Opaque) -> Any:
+    """Handles a late request without a session. Returns what its handler returns."""
+    number = _free_number(store.sender)
+    is_command = not request.json.keys().isdisjoint(_COMMANDS)
+    if is_command and _serve(store, request, number):
+        return _linger(store, number)
 
-    result, lingers = None, False
-    if name in ("Execute", "ExecuteBlocking"):
-        lingers = store._serve(**{key: decode(value) for key, value in fields.items()}, lost=number)
-    else:
-        result = store._run_late_method(lambda: deliver(store, {name: fields}))
-
+    result = None if is_command else store._run_late_method(lambda: deliver(store, request.json))
     # A store may treat the keys of a connected client differently, so it learns of the loss again after the request.
-    if not lingers:
-        _close(store, number)
-    elif leftover.connection is None:
-        _linger(store, number)
+    _close(store, number)
     return result
+
+
+def _serve(store: Any, request: Opaque, number: int | None) -> bool:
+    """Executes a command on a lost connection. Returns whether a session of that still lingers."""
+    (fields,) = request.json.values()
+    return bool(store._serve(**{key: decode(value) for key, value in fields.items()}, lost=number))
 
 
 def _linger(store: Any, number: int) -> None:
     if sum(not it.request for it in _of(store.sender)) > settings.late:
         emit(*bound_reached())
-        return _close(store, number)
-    _add(store, [Leftover(store.sender, None, number)])
+        _close(store, number)
+    else:
+        _add(store, [Leftover(store.sender, None, number)])
+    _offer(store)
 
 
 def _close(store: Any, number: int | None) -> None:
@@ -151,11 +158,7 @@ def _add(store: Any, leftovers: list[Leftover]) -> None:
 
 
 def _offer(store: Any) -> None:
-    options = []
-    for leftover in dict.keys(_counts()):
-        # The request of a session is lost when that closes.
-        ends = [CLOSES] if not leftover.request else [ARRIVES] if leftover.session() else [ARRIVES, IS_LOST]
-        options += [(how, leftover) for how in ends if leftover.stage == _DUE]
+    options = [(ARRIVES if it.request else CLOSES, it) for it in dict.keys(_counts()) if it.stage == _DUE]
     replace_choices(store, store.end_leftover, [options] if options else [])
 
 

@@ -17,6 +17,7 @@ from .._labels import message_label
 from .._mentions import is_expected
 from .._nodes import Node, Ref, durable, replace_choices
 from .._tasks import answer, defer
+from .._tasks.calls import bound_reached
 from .._tasks.names import task_of
 from .._tokens import is_text
 from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, is_same, known_classes
@@ -37,6 +38,8 @@ if TYPE_CHECKING:
     Class = TypeVar("Class", bound=type)
     Form = TypeVar("Form", bound=Callable[..., Any])
 
+_OF_LOST_REQUESTS = {"lose_request": "{} never arrives", "execute_late": "late {}", "keep_request": "{} is delayed"}
+"""The labels, by handler."""
 _ANSWERS_MAX = 50_000
 _REMEMBERED_CHARS_MAX = 10_000
 _answers: dict[str, str] = {}
@@ -216,7 +219,9 @@ class Store(Node):
     _tokens: ClassVar[dict[str, str]] = {}
     _handlers: ClassVar[dict[str, Any]]
     _first_stored: ClassVar[Any] = None
-    _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
+    _method_refusal: ClassVar[str | None] = (
+        "a method runs several commands in one step, and the server has no scripts; let the client await each one"
+    )
     _first_commands: ClassVar[Any] = ()
     _retries: ClassVar[int] = 0
     """How often the usual client repeats a call whose connection is lost."""
@@ -348,15 +353,14 @@ class Store(Node):
             return cls._text("option", arguments["option"])
         if name in ("execute", "execute_blocking") and arguments["request"] is not None:
             return cls._text("command", cls._for_label(arguments["request"]))
-        if name == "keep_late":
-            return f"late: {cls._label_of_request(arguments['request'])}"
-        if name == "make_due":
-            return "a lost connection is about to end"
+        if name in _OF_LOST_REQUESTS:
+            return _OF_LOST_REQUESTS[name].format(cls._label_of_request(arguments["request"]))
         if name == "end_leftover":
             how, (client, request, *_) = arguments["option"]
             what = f"late {cls._label_of_request(request)}" if request else "the lost connection"
             return f"{what} of {client} {how}"
         closed = {"end_session": "closes its connection", "disconnected": "connection closed"}
+        closed |= {"make_due": "a lost connection is about to end", "pass_bound": "further late requests"}
         return {"execute_blocking": "next event", "fsync": "fsync", **closed}.get(name)
 
     @classmethod
@@ -422,14 +426,23 @@ class Store(Node):
         self._act("close", {"client": encode(self.sender), "is_timed": is_timed, **fields})
         return _last_action.lingers
 
-    def keep_late(self, request: Any) -> None:
+    def lose_request(self, request: Any) -> None:
+        pass
+
+    def execute_late(self, request: Any) -> Any:
+        return _late.execute(self, request)
+
+    def keep_request(self, request: Any) -> None:
         _late.keep(self.sender, request)
+
+    def pass_bound(self) -> None:
+        emit(*bound_reached())
 
     def make_due(self, leftover: Any) -> None:
         _late.make_due(self, leftover)
 
-    def end_leftover(self, option: Any) -> Any:
-        return _late.end(self, *option)
+    def end_leftover(self, option: Any) -> None:
+        _late.end(self, *option)
 
     def _run_late_method(self, call: Callable[[], Any]) -> Any:
         """No caller receives its exception."""
@@ -460,8 +473,8 @@ class Store(Node):
     def _end_step(self) -> None:
         if _script.node is self:
             self._act("end_script", {})
-            if _script.length > 1 and self._method_caveat and not settings.has_former_orders():
-                refuse(f"{self._method_caveat}; let the client await each one, so that others can come between them")
+            if _script.length > 1 and self._method_refusal and not settings.has_former_orders():
+                refuse(self._method_refusal)
 
     def _ask_about_contents(self, question: Json) -> Json:
         return dialogue.ask(self, {"store": self._kind, **question}, partial(_ask, self._kind))

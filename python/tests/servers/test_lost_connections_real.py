@@ -44,7 +44,7 @@ class Oracle(StoreCase):
         self.write("model.py", text.replace("    done = False", "    done = False\n    seen = 'nothing'"))
 
         for faults, verdict in (("--loss 1", "reachable"), ("--loss 0", "unreachable")):
-            report = self.report(f"check model.py --property is-seen {faults}", int(verdict == "unreachable"))
+            report = self.report(f"check model.py --property is-seen {faults}", 3 * (verdict == "unreachable"))
             self.assertIn(verdict, [it["verdict"] for it in report["properties"] if it["name"] == "is-seen"])
 
 

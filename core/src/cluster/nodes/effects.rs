@@ -100,7 +100,7 @@ impl NodeGraphs {
     }
 
     /// The distinct messages that may arrive in the place of one to `node`, in the protocol's order. They keep its
-    /// sender. A connection corrupts nothing, so there they are what is left of the message when that closes.
+    /// sender. A connection corrupts nothing, so there they are what the message [becomes](crate::cluster#connections) when that closes.
     pub(crate) fn corrupted(&self, node: usize, message: u32) -> &[u32] {
         let graph = &self.nodes[node];
         graph.corrupted.get_or_set(message as usize, || {

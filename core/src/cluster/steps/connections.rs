@@ -12,7 +12,16 @@
 //!
 //! A protocol may declare that one end *serves* the other. While the server is down, it *refuses* each request with
 //! another notice. It may also declare that the requests in flight outlive their connection. They are then *stranded*:
-//! each loses the name of its call, and stays before the notice. The server decides whether and when it takes effect.
+//!
+//! | step | the server's inbox |
+//! |---|---|
+//! | the connection is reset while a write is in flight | stranded write, notice |
+//! | the client sends a read on its next connection | stranded write, notice, read |
+//! | either the stranded write arrives, which has no effect | notice, read |
+//! | or the notice overtakes it. It can now arrive after the read | late write, read |
+//!
+//! The protocol says what a message becomes at each of those two changes. A late write has no name, and is no part of the
+//! server's state, so it costs the decoupled search no branch until it takes effect.
 //!
 //! A `word` numbers a node's state and inbox. That of the stepping node is the one *before* its step, and `nodes` has
 //! the words after it so far. A `place` is an index into an inbox, which has each sender's messages together and in
@@ -44,6 +53,7 @@ impl<'a> Connections<'a> {
     pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, split: Word, nodes: &mut [Word]) {
         if let Some(place) = step.place() {
             self.take_notice(node, self.words.inbox(node, word), place, nodes);
+            self.overtake_stranded(node, self.words.inbox(node, word), place, nodes);
         } else if step.kind == StepKind::Restart {
             self.withdraw_refusals(node, word, nodes);
         }
@@ -84,15 +94,19 @@ impl<'a> Connections<'a> {
         }
     }
 
-    /// The places of the servers' notices that can overtake answers, as they do if a server dies before it has sent those.
+    /// The places of the notices that can overtake the messages before them. That of a server does if it dies before it has
+    /// sent its answers. That of a client can overtake stranded requests.
     pub(super) fn overtaking_notices(&self, node: usize, inbox: &[u32]) -> impl Iterator<Item = usize> {
-        let servers = self.graphs.behaviour().outline().servers.iter().filter(move |(_, client)| *client == node);
-        servers.filter_map(move |&(server, _)| {
-            let notice = self.graphs.channels().notice(node, server)?;
+        let outline = self.graphs.behaviour().outline();
+        let servers = outline.servers.iter().filter(move |(_, client)| *client == node).map(|(server, _)| *server);
+        let clients = outline.stranding.iter().filter(move |(server, ..)| *server == node).map(|(_, client, _)| *client);
+
+        servers.chain(clients).filter_map(move |peer| {
+            let notice = self.graphs.channels().notice(node, peer)?;
             let place = inbox.iter().position(|flight| message_of(*flight) == notice)?;
 
-            // A notice with no message of the server before it can be delivered anyway.
-            let is_behind = self.graphs.sender(node, message_of(inbox[place.checked_sub(1)?])) == server;
+            // A notice with no message of its sender before it can be delivered anyway.
+            let is_behind = self.graphs.sender(node, message_of(inbox[place.checked_sub(1)?])) == peer;
             (is_behind && self.words.rules().inbox().may_arrive(inbox[place])).then_some(place)
         })
     }
@@ -114,6 +128,27 @@ impl<'a> Connections<'a> {
         if self.words.state(server, nodes[server]).is_down() {
             nodes[server] = self.without_messages_of(server, nodes[server], node);
         }
+    }
+
+    /// If the message at `place` is a client's notice, makes the stranded requests before it late ones.
+    fn overtake_stranded(&self, node: usize, inbox: &[u32], place: usize, nodes: &mut [Word]) {
+        let client = self.sender(node, inbox[place]);
+        let may_strand = self.graphs.channels().stranded_max(node, client) > 0;
+        if !may_strand || !self.graphs.is_notice(node, message_of(inbox[place])) {
+            return;
+        }
+
+        // The step has removed the notice, which has moved none of the messages before it.
+        let mut rest = Flights::new();
+        let mut late = Vec::new();
+        for (at, &flight) in self.words.inbox(node, nodes[node]).iter().enumerate() {
+            if at < place && self.sender(node, flight) == client {
+                late.extend(self.graphs.corrupted(node, message_of(flight)));
+            } else {
+                rest.push(flight);
+            }
+        }
+        nodes[node] = self.with_messages(node, nodes[node], rest, late);
     }
 
     /// Whether what a step of `node` sends to `peer` is discarded, because a notice from `peer` is on its way.
@@ -191,32 +226,36 @@ impl<'a> Connections<'a> {
 
     /// The word of `node` in which only the stranded requests are left of the messages from `peer`.
     ///
-    /// The server names a bound before it has taken the most that stay, so leaving out the further ones hides nothing.
+    /// Beyond the most that may stay, one further message lets the server name that bound. It is what the notice becomes.
     fn with_stranded_only(&self, node: usize, word: Word, peer: usize) -> Word {
         let rest = self.without_messages_of(node, word, peer);
         let most = self.graphs.channels().stranded_max(node, peer);
-        if most == 0 {
-            return rest;
+        let Some(notice) = self.graphs.channels().notice(node, peer).filter(|_| most > 0) else { return rest };
+
+        // What is before an earlier notice is stranded already.
+        let mut messages = Vec::from_iter(self.words.inbox(node, word).iter().map(|flight| message_of(*flight)));
+        messages.retain(|message| self.graphs.sender(node, *message) == peer);
+        let mut connections = messages.rsplitn(2, |message| *message == notice);
+        let present = connections.next().unwrap_or_default();
+        let mut stranded = connections.next().unwrap_or_default().to_vec();
+        stranded.extend(present.iter().flat_map(|message| self.graphs.corrupted(node, *message)));
+
+        if stranded.len() > most {
+            let beyond = self.graphs.corrupted(node, notice);
+            stranded.retain(|message| !beyond.contains(message));
+
+            // The numbers of messages depend on the order of their discovery, and a state must not.
+            let value = |message: &u32| self.graphs.message(node, *message).message;
+            stranded.sort_by(|one, other| self.graphs.behaviour().compare(Kind::Message, value(one), value(other)));
+            stranded.truncate(most);
+            stranded.extend(beyond);
         }
+        self.with_messages(node, word, Flights::from_slice(self.words.inbox(node, rest)), stranded)
+    }
 
-        let mut stranded = Vec::new();
-        for message in self.words.inbox(node, word).iter().map(|flight| message_of(*flight)) {
-            if self.graphs.sender(node, message) != peer || self.graphs.is_notice(node, message) {
-                continue;
-            }
-            if self.graphs.is_stranded(node, message) {
-                stranded.push(message);
-            } else {
-                stranded.extend(self.graphs.corrupted(node, message));
-            }
-        }
-
-        // The numbers of messages depend on the order of their discovery, and a state must not.
-        let value = |message: &u32| self.graphs.message(node, *message).message;
-        stranded.sort_by(|one, other| self.graphs.behaviour().compare(Kind::Message, value(one), value(other)));
-
-        let mut flights = Flights::from_slice(self.words.inbox(node, rest));
-        for message in stranded.into_iter().take(most) {
+    /// The word with the state of `word`, and an inbox of `flights` to which `messages` were sent.
+    fn with_messages(&self, node: usize, word: Word, mut flights: Flights, messages: Vec<u32>) -> Word {
+        for message in messages {
             self.words.rules().inbox().add(&mut flights, message, |message| self.graphs.channel(node, message));
         }
         self.words.intern(node, self.words.state_number(node, word), flights[..].into())
