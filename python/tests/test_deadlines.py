@@ -15,7 +15,11 @@ LEASE = """
 
         async def run(self):
             await sleep(0, at_most=2)
-            if {acquire}:
+            try:
+                is_acquired = {acquire}
+            except ConnectionError:
+                return
+            if is_acquired:
                 self.inside = True
                 await sleep(2)
                 self.inside = False
@@ -117,12 +121,17 @@ class Restarts(StoreCase):
                 self.quorate(f"check model.py {CRASH} --property handlers-behave", code)
 
     def test_a_hidden_message_stays_hidden_and_comes_back(self) -> None:
-        queue = 'Queue.one(name="store", messages=["job"], duplicates=0)'
+        queue = 'Queue.one(name="store", messages=["job"], duplicates=0, retries=0)'
         for visibility, code in ((3, 0), (2, 1)):
             self.model(LEASE.format(store=queue, acquire=f"await store.receive({visibility})"))
             self.quorate(f"check model.py {CRASH} --allow kinder-store", code)
 
-        body = "await store.receive(2)\nawait sleep(3)\nawait wait_for(store.receive(2), 1)"
+        body = """
+            with suppress(ConnectionError):
+                await store.receive(2)
+                await sleep(3)
+                await wait_for(store.receive(2), 1)
+            """
         self.script(f"stores.{queue}", body, TIMED)
         self.quorate(f"check model.py {CRASH} --property handlers-behave --allow kinder-store", 0)
 

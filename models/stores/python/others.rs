@@ -5,8 +5,8 @@ use quorate::model::Refusal;
 
 use super::hosted::{Hosted, Outcome, dict, item, or_default};
 use crate::plain::{Plain, tagged, tuple};
-use crate::server::etcd::{self, Etcd, Relation, Target};
 use crate::server::Word;
+use crate::server::etcd::{self, Etcd, Relation, Target};
 
 impl Hosted for Etcd {
     fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
