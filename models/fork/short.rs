@@ -99,13 +99,6 @@ fn for_actors(spec: &str, name: &str) -> String {
     for check in spec["check"].as_array_of_tables_mut().into_iter().flat_map(ArrayOfTables::iter_mut) {
         // The actors declare no symmetry: the searches find it.
         check.remove("reduce");
-        if let Some(allowed) = check.get_mut("allow").and_then(Item::as_table_like_mut) {
-            // Only the stores in Python give this warning.
-            allowed.remove("kinder-store");
-            if allowed.is_empty() {
-                check.remove("allow");
-            }
-        }
     }
     spec.to_string()
 }

@@ -388,7 +388,6 @@ class Node(Record):
     """Whether it has a connection with each node that is no store."""
     _is_ordered: ClassVar[bool] = False
     """Whether its connections keep the order of messages on any network."""
-    _is_pool: ClassVar[bool] = False
     _blocking: ClassVar[tuple[str, ...]] = ()
     """The handlers that are meant to hold their answer back."""
 

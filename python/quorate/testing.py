@@ -55,7 +55,7 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
     `crashes={"total": 1, "of": ["client"]}`, `keep_going=True`. A list repeats its option.
 
     A warning becomes a `CheckWarning`. With `deny="warnings"`, or a list of names, it raises `CheckError`, and
-    `allow` silences it. `allow` also accepts by name what leaves a check undecided, such as `kinder-store`.
+    `allow` silences it. `allow` also accepts by name what leaves a check undecided, such as `fixed-order`.
     """
     __tracebackhide__ = True
     folder = _folder_with(target, Path(sys._getframe(1).f_globals.get("__file__", "test")).resolve().parent)

@@ -90,8 +90,8 @@ class Calls(Case):
     def test_a_cancelled_receive_takes_no_message(self) -> None:
         self.check("dead_receive.py", HOLDS)
 
-    def test_the_report_says_that_a_closed_connection_delivers_nothing(self) -> None:
-        self.check("old_connection_late.py --partitions 1", HOLDS, "after its connection has closed")
+    def test_a_write_of_a_closed_connection_can_undo_a_later_one(self) -> None:
+        self.check("old_connection_late.py --partitions 1", VIOLATED, "gone is violated")
 
     def test_a_blocked_run_is_no_counterexample_to_what_holds_without_the_assumption(self) -> None:
         self.check("assume_eventually.py --assume small", HOLDS, f"{CUT} finishes, not-stuck, can-finish")

@@ -124,7 +124,7 @@ class Restarts(StoreCase):
         queue = 'Queue.one(name="store", messages=["job"], duplicates=0, retries=0)'
         for visibility, code in ((3, 0), (2, 1)):
             self.model(LEASE.format(store=queue, acquire=f"await store.receive({visibility})"))
-            self.quorate(f"check model.py {CRASH} --allow kinder-store", code)
+            self.quorate(f"check model.py {CRASH}", code)
 
         body = """
             with suppress(ConnectionError):
@@ -133,7 +133,7 @@ class Restarts(StoreCase):
                 await wait_for(store.receive(2), 1)
             """
         self.script(f"stores.{queue}", body, TIMED)
-        self.quorate(f"check model.py {CRASH} --property handlers-behave --allow kinder-store", 0)
+        self.quorate(f"check model.py {CRASH} --property handlers-behave", 0)
 
 
 class NoTime(StoreCase):

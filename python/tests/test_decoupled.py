@@ -348,6 +348,4 @@ class Decoupled(Case):
         self.assertEqual({(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "decoupled")})
 
     def test_it_declines_what_it_cannot_preserve(self):
-        self.quorate("check stock.py --partitions 1 --search decoupled", 0, "2 properties hold")
-        self.quorate("check stock.py --partitions 1 --timing timed --search decoupled", 2, "search does not apply")
-        self.quorate("check stock.py -p clients=2 --fairness progress --search decoupled", 3, "cannot decide it")
+        self.quorate("check stock.py --partitions 1 --search decoupled", 2, "search does not apply", "connections")

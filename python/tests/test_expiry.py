@@ -226,13 +226,13 @@ class Ticks(StoreCase):
 
     def test_a_warning_of_a_shorter_tick_is_reported_once(self) -> None:
         self.copy("tests/cuts/caveat_between_ticks.py")
-        printed = self.quorate("check caveat_between_ticks.py --deny kinder-store", 3)
-        self.assertEqual(printed.count("[kinder-store]"), 1)
+        printed = self.quorate("check caveat_between_ticks.py --deny fixed-order", 3)
+        self.assertEqual(printed.count("[fixed-order]"), 1)
 
     def test_a_search_from_a_step_has_that_warning_unless_it_is_allowed(self) -> None:
         source = self.copy("tests/cuts/caveat_between_ticks.py").read_text()
         self.write("model.py", source.replace('"tick", 0', '"tick", 1'))
-        for allowed, tone in (("", "doubtful"), ('allow = { kinder-store = "it has transactions" }', "good")):
+        for allowed, tone in (("", "doubtful"), ('allow = { fixed-order = "no property reads the order" }', "good")):
             self.write("spec.toml", f'[[check]]\nname = "one"\nprotocol = "model.py"\n{allowed}')
             explorer = Explorer(self, "spec.toml")
             start = explorer.start()

@@ -49,7 +49,7 @@ REDIS_LOCK = """
                 self.has_tried = True
                 self.save()
                 with suppress(ConnectionError):
-                    self.holds = await redis.set("lock", self.me, nx=True, ex=2)
+                    self.holds = bool(await redis.set("lock", self.me, nx=True, ex=2))
     redis, clients = stores.Redis.one(expiries=param("expiries", 0, low=0)), Client.many(2)
     @always
     def one_holder(): assert sum(c.holds for c in clients) <= 1
@@ -86,7 +86,7 @@ class KeyExpiries(Case):
 
     def test_the_key_of_a_dead_client_expires_without_a_budget(self) -> None:
         self.model(REDIS_LOCK)
-        self.quorate(f"check model.py {CRASH}", 0, "2 properties hold", "redis-py repeats it")
+        self.quorate(f"check model.py {CRASH}", 0, "2 properties hold")
 
     def test_in_timed_mode_a_key_still_expires_on_time(self) -> None:
         self.model(REDIS_LOCK + "    timing(delay=2)")

@@ -99,13 +99,13 @@ class Sessions(ShortcutCase):
         self.check("subscribed_twice.py", VIOLATED, "pushed-once is violated", edits=edits)
 
     def test_a_field_holds_a_stream(self) -> None:
-        keep = 'events = await redis.subscribe("news"); self.streams.append(events)'
+        keep = 'events = await redis.subscribe("news"); await events.confirmed(); self.streams.append(events)'
         publish = 'await redis.publish("news", "hello")'
         edits = {self.JOIN: keep, "pushed = 0": "pushed = 0; streams = []", publish: f"assert {publish} == 2"}
         self.check("subscribed_twice.py", HOLDS, edits=edits)
 
     def test_a_loop_that_drops_its_streams_has_finitely_many_states(self) -> None:
-        edits = {self.JOIN: 'await redis.subscribe("news")', "joins += 1": "pass"}
+        edits = {self.JOIN: 'await (await redis.subscribe("news")).confirmed()', "joins += 1": "pass"}
         self.check("subscribed_twice.py --max-states 100", HOLDS, edits=edits)
 
 
@@ -191,7 +191,9 @@ etcd = Server.one()"""
         self.check(f"{self.COMMAND} --crashes 1", HOLDS, edits=self.on(self.SERVER, self.READ), rewrite=rewritten)
 
     def test_a_client_that_polls_a_dead_store_is_found(self) -> None:
-        self.check(f"{self.COMMAND} --crashes '{{total=1,of=[\"etcd\"],restart=false}}'", VIOLATED, "all-know is")
+        crash = """--crashes '{total=1,of=["etcd"],restart=false}'"""
+        edits = self.on('etcd = stores.Etcd.one(keys={"k": 1})', self.READ)
+        self.check(f"{self.COMMAND} {crash}", VIOLATED, "all-know is", edits=edits)
 
     @long
     def test_a_retry_never_gets_the_answer_to_an_earlier_read(self) -> None:
@@ -220,7 +222,7 @@ etcd = Server.one()"""
         self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "looks like a read", edits=edits)
 
     def test_a_repeated_write_needs_the_bound_only_if_each_copy_makes_a_revision(self) -> None:
-        command = "poller.py -p followers=1 --crashes 1 --allow kinder-store"
+        command = "poller.py -p followers=1 --timeouts unlimited"
         self.check(command, UNDECIDED, "abandoned ones", edits={self.READ: 'etcd.put("k", 1)', self.WRITE: "pass"})
         self.check(command, HOLDS, edits={self.READ: 'etcd.put_if_not_exists("k", 1)', "bool(": "None is not ("})
 

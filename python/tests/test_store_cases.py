@@ -2,8 +2,6 @@
 
 from support import StoreCase, long
 
-KINDER = "kinder than its server"
-
 
 def crash(role, more=""):
     return f"""check model.py --crashes '{{total=1,of=["{role}"]{more}}}'"""
@@ -39,17 +37,14 @@ class Crashes(StoreCase):
             """
         tail = "connect(client, store)\n@eventually\ndef finishes():\n    return client.done"
         self.script('stores.Redis.one(durability="always")', body, 'MOST = param("most", 2)', tail)
-        self.assertNotIn(KINDER, self.quorate(crash("redis"), 0))
+        self.quorate(crash("redis"), 0)
         self.quorate(crash("redis") + " -p most=1", 1)
 
-    def test_a_crash_without_connections_is_kinder(self):
+    def test_each_store_that_can_crash_has_a_connection(self):
         self.script("stores.Redis.one()", 'await store.get("n")')
-        self.quorate(crash("redis"), 3, KINDER, "connect(clients, redis)")
-        self.assertNotIn(KINDER, self.quorate(crash("client"), 0))
+        self.quorate(crash("redis"), 1, "ConnectionError: the connection to redis is lost")
+        self.quorate(crash("client"), 0)
 
-
-class Refusals(StoreCase):
-    @long
     def test_a_call_of_the_real_client_that_the_model_lacks_is_refused(self):
         for store, body, text in (
             ("Etcd", 'await store.watch("k", prev_kv=True)', "`prev_kv`"),

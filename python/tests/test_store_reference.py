@@ -105,7 +105,11 @@ def page():
     stream = classes("session")["Stream"]
     parts = [part for store in STORES.items() for part in section(*store)]
     parts += ["## Stream", f"{about(stream)} Read them with `async for`, or with `await anext(stream)`."]
-    return HEAD + "".join(f"\n{part}\n" for part in parts + methods("stream", stream.body))
+    parts += methods("stream", stream.body)
+
+    subscription = classes("session")["Subscription"]
+    parts += ["## Subscription", f"{about(subscription)} It is a [stream](#stream).", *methods("stream", subscription.body)]
+    return HEAD + "".join(f"\n{part}\n" for part in parts)
 
 
 class Reference(unittest.TestCase):

@@ -168,7 +168,7 @@ class Stores(StoreCase):
                 def kept():
                     return not client.wrote or redis.data == {{"k": 1}}
                 """)
-            self.quorate("""check model.py --allow kinder-store --crashes '{total=1,of=["redis"]}'""", code)
+            self.quorate("""check model.py --crashes '{total=1,of=["redis"]}'""", code)
 
     def test_a_database_rolls_back_for_a_client_that_has_died(self):
         self.model("""

@@ -91,8 +91,6 @@ pub(super) trait Hosted: Store {
 /// A phrase for the verdict.
 #[derive(Clone, Copy)]
 pub(super) enum Caveat {
-    /// A run has reached a point at which the server has other outcomes.
-    Kinder(&'static str),
     /// The command can also fail for a reason that the model lacks.
     NotExplored(&'static str),
     /// The reply has one of several orders that the real system may give.
@@ -110,7 +108,6 @@ impl Caveat {
     /// Its kind in the model protocol, and its phrase.
     pub(super) fn parts(self) -> [&'static str; 2] {
         match self {
-            Self::Kinder(text) => ["kinder-store", text],
             Self::NotExplored(text) => ["not-explored", text],
             Self::FixedOrder(text) => ["fixed-order", text],
             Self::DefaultBound(text) => ["default-bound", text],

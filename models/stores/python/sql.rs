@@ -256,7 +256,7 @@ impl Hosted for Sql {
     }
 
     fn lingers(&self, session: Session) -> bool {
-        self.database.holds_or_waits(session)
+        self.database.is_noticeable(session, self.rules.observers)
     }
 
     fn choices(&self) -> Vec<Vec<Term>> {

@@ -409,9 +409,11 @@ impl Database {
         self.connected.contains(&session)
     }
 
-    /// Whether a session holds a lock, or has a statement that has not ended.
-    pub(crate) fn holds_or_waits(&self, session: Session) -> bool {
-        self.tables.locks_of(session).next().is_some()
+    /// Whether others can notice that a session is open: it has a lock that they test, or a statement that has not ended.
+    ///
+    /// Without an observer, a locked row only delays the others, as the network can.
+    pub(crate) fn is_noticeable(&self, session: Session, observers: Observers) -> bool {
+        observers != Observers::None && self.tables.locks_of(session).next().is_some()
             || self.holders().any(|(_, holder)| holder == session)
             || self.waiting.iter().any(|pending| pending.session == session)
     }

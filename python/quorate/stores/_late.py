@@ -69,6 +69,8 @@ def stranded(role: Any, name: str, fields: Json) -> list[Json]:
     is_command = name in _COMMANDS
     if is_command and (fields["request"] is None or fields["opens"] in ("once", "again")):
         return []
+    if is_command and not role._matters_late(decode(fields["request"]), decode(fields["session"])):
+        return []
 
     arguments = {key: value for key, value in fields.items() if key != "await" and key[0] != "~"}
     has_session = is_command and fields["session"] is not None
@@ -90,7 +92,8 @@ def lose_connection(store: Any) -> None:
     _replace(requests, [])
 
     sessions = tuple([decode(fields["session"]) for it in requests if it.request for fields in it.request.json.values()])
-    if store._close_connection({"lingers_as": number, "with_late_requests": encode(sessions)}):
+    lingering = {"lingers_as": number, "with_late_requests": encode(sessions)} if store._may_linger() else {}
+    if store._close_connection(lingering):
         _add(store, [it._replace(connection=number) for it in requests])
         _linger(store, number)
 

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     Class = TypeVar("Class", bound=type)
     Form = TypeVar("Form", bound=Callable[..., Any])
 
-_OF_LOST_REQUESTS = {"lose_request": "{} never arrives", "execute_late": "late {}", "keep_request": "{} is delayed"}
+_OF_LOST_REQUESTS = {"lose_request": "{} on the closed connection", "execute_late": "late {}", "keep_request": "{} is delayed"}
 """The labels, by handler."""
 _ANSWERS_MAX = 50_000
 _REMEMBERED_CHARS_MAX = 10_000
@@ -390,6 +390,16 @@ class Store(Node):
         ]
         if is_first:
             self._save()
+
+    @classmethod
+    def _matters_late(cls, request: Any, session: Any) -> bool:
+        """Whether a command that is no read can do more after its connection has closed than delay the others."""
+        return True
+
+    @classmethod
+    def _may_linger(cls) -> bool:
+        """The same for a session."""
+        return True
 
     @classmethod
     def _stranded(cls, name: str, fields: Json) -> list[Json]:

@@ -93,6 +93,15 @@ class Queue(Store):
         return retried(retries) | {"_first_commands": [("Put", body) for body in messages], **kind}
 
     @classmethod
+    def _matters_late(cls, request: Any, session: Any) -> bool:
+        return request[0] not in ("Receive", "TryReceive") or cls._may_linger()
+
+    @classmethod
+    def _may_linger(cls) -> bool:
+        """A dead receiver only hides a message for a while. Without a clock, a slow network does the same."""
+        return settings.is_timed()
+
+    @classmethod
     def _countdown(cls) -> str:
         return "for-restarts"
 

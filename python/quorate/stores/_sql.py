@@ -11,6 +11,7 @@ from .._environment import settings
 from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
 from .._tasks import CancelledError
+from .._tasks.sessions import purpose_of_session
 from .._tasks.waits import current_loop, running
 from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
@@ -460,6 +461,12 @@ class Sql(Statements, Store):
     @classmethod
     def _lost(cls, message: str) -> Exception:
         return ConnectionError(message) if settings.has_former_orders() else BrokenConnection(message)
+
+    @classmethod
+    def _matters_late(cls, request: Any, session: Any) -> bool:
+        """A transaction without its commit leaves only locks. Unless a statement tests those, that is a delay."""
+        is_in_transaction = session is not None and not purpose_of_session(session)
+        return not is_in_transaction or _observers() != "None" or request[0] in ("Commit", "Advisory")
 
     def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
         if settings.has_former_orders():
