@@ -232,7 +232,7 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
     if len(stores) == 1 and pair[0] != pair[1]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
-        if not role._is_ordered and not settings.has_former_orders():
+        if not settings.has_former_orders():
             connection["strands"] = min(settings.late + 1, _STRANDED_MAX)
             connection["duplicates"] = pair in settings.connections_for_faults
     elif not stores and pair[0] != pair[1] and not settings.has_former_rules():
@@ -285,6 +285,9 @@ def _connect_stores(stores: list[Any]) -> None:
         if store._role._is_connected:
             settings.connections |= pairs
         elif settings.resets():
+            if settings.network() == "duplicating":
+                problem = f"a loss, a partition or a crash closes the connection to {store}"
+                refuse(f"{problem}, and the network `duplicating` has none; use `unordered` with `--duplicates 1`")
             settings.connections_for_faults |= pairs - settings.connections
             settings.connections |= pairs
 

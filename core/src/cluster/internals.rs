@@ -185,7 +185,7 @@ impl ModelNotes for AnyCluster {
         let environment = self.steps.rules().environment();
         let may_reset = environment.partitions.total.allows_any() || environment.loss.total.allows_any();
         let outline = self.steps.graphs().behaviour().outline();
-        let loses_requests = outline.connections.len() > outline.stranding.len() + outline.ordered.len();
+        let loses_requests = outline.connections.len() > outline.stranding.len();
         if loses_requests && may_reset {
             omissions.push(Caveat::unexplored("a request that arrives late, after its connection has closed"));
         }

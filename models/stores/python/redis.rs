@@ -62,6 +62,11 @@ fn commands(request: &Request) -> &[Vec<Word>] {
 }
 
 impl Hosted for Redis {
+    /// `PUBLISH` counts a subscriber until the server has closed its connection.
+    fn lingers(&self, session: Session) -> bool {
+        self.subscriptions.iter().any(|(subscriber, _)| *subscriber == session)
+    }
+
     fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
         let mut redis = Self::default();
         redis.keys.data = or_default(item(stored, "data"))?;

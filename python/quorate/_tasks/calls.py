@@ -162,6 +162,11 @@ def send(call: Awaitable[Any]) -> None:
     """`send(node.method(...))` sends the message, and asks for no answer."""
     if type(call) is not Call:
         refuse("`send` takes the call of another node's handler: `send(node.method(...))`; use `spawn` for a coroutine")
+    if call.request is not None and retries.may_repeat(call.to, call.request.json):
+        # The client still reads the answer, and repeats the call without one.
+        call.is_detached = True
+        return call.start()
+
     to, request = call.take()
     emit("send", to._id, request)
 

@@ -27,7 +27,8 @@ if TYPE_CHECKING:
     from .names import Key, Origin
     from .writer import Writer
 
-COUNTS = ("restarts", "ticks", "tokens", "ranks", "clients", "closed_sessions", "choices", "action_counts", "leftovers")
+_OF_STORES = ("leftovers", "slow_steps")
+COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts", *_OF_STORES)
 """The attributes of a loop that are plain values."""
 
 TASKS_MAX = 64
@@ -73,6 +74,8 @@ class Loop:
         self.action_counts: dict[str, int] = {}
         self.leftovers: frozenset[Any] = frozenset()
         """In a store: the requests and sessions of lost connections, each with its count."""
+        self.slow_steps: frozenset[Any] = frozenset()
+        """In a store: the steps of commands that wait for a timer."""
 
     def write(self, writer: Writer) -> dict[str, Any]:
         """The loop as a part of the state of its node."""

@@ -37,11 +37,15 @@ def _repeats_max(store: Any) -> int:
     return min(store._role._retries, settings.resets()) if store._role._is_store else 0
 
 
-def keep(asking: Asking, key: Key, request: Json, count: int = 0) -> None:
-    """Lets a future keep its request, if the client may repeat that. A session ends with its connection."""
+def may_repeat(peer: Any, request: Json) -> bool:
+    """A session ends with its connection, so only its first request can be repeated."""
     (fields,) = request.values()
-    is_in_session = fields.get("session") is not None and fields.get("opens") != "again"
-    if _repeats_max(key[0]) and not is_in_session:
+    return bool(_repeats_max(peer)) and (fields.get("session") is None or fields.get("opens") == "again")
+
+
+def keep(asking: Asking, key: Key, request: Json, count: int = 0) -> None:
+    """Lets a future keep its request, if the client may repeat that."""
+    if may_repeat(key[0], request):
         asking.retries = asking.retries or Set()
         asking.retries.add((key, Opaque(request), count))
 

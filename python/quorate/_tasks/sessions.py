@@ -37,11 +37,6 @@ def task_of_session(name: tuple[Any, ...]) -> Key:
     return key
 
 
-def purpose_of_session(name: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Empty for a session that ends with its transaction."""
-    return name[3:]
-
-
 def of_tasks(writer: Writer) -> list[tuple[Named, Key | None]]:
     """The sessions that tasks hold, each with the first of those."""
     if settings.has_former_calls():

@@ -33,7 +33,8 @@ def lagging_clients() -> tuple[Any, ...]:
 
     if settings.has_former_orders() or not (has_other_store or has_messages or sees_order):
         return ()
-    return tuple(node for node in clients if _READS & mentions.names_in(node._role))
+    # A helper or a decorator can hide which role reads.
+    return tuple(clients) if any(map(mentions.has_name, _READS)) else ()
 
 
 def long_pauses(timeout_ms: int) -> int:

@@ -521,7 +521,7 @@ class Store(Node):
             emit("note", done["changes"])
         for timer, *ms in done["timers"]:
             self._update_timer(decode(timer), ms)
-        replace_choices(self, self.continue_command, decode(done["choices"]))
+        self._offer_steps(decode(done["choices"]))
         for kind, text in done["caveats"]:
             caveat(kind, text)
         for event in done["events"]:
@@ -534,6 +534,10 @@ class Store(Node):
             for changes in decode(done["observed"]):
                 self._report_changes(None if action in ("expire", "catch_up") else self.sender, changes)
         return [reply for reply in replies if reply[0][0] == "here"]
+
+    def _offer_steps(self, choices: list[list[Any]]) -> None:
+        """`choices` has the ways to continue each command that is under way."""
+        replace_choices(self, self.continue_command, choices)
 
     def _update_timer(self, timer: Any, ms: list[int]) -> None:
         """`ms` has the bounds of its time, and is empty to cancel it."""

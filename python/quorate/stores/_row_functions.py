@@ -62,7 +62,6 @@ def at_present(read: Callable[[], int]) -> int:
 
 
 def _result(use: str, function: Callable[[Any], Any], row: dict[str, Any]) -> Any:
-
     try:
         result = function(row)
     except TypeError as error:
@@ -78,14 +77,20 @@ def _result(use: str, function: Callable[[Any], Any], row: dict[str, Any]) -> An
 
 
 def _require_test_for_null(function: Callable[[Any], Any], row: dict[str, Any]) -> None:
-    """Replaces each None that the function reads, one at a time, with a value that compares the other way."""
+    """Replaces each None that the function reads with a value that compares the other way.
+
+    One that is compared stays replaced for the later ones, since either of two comparisons can make an `or` true.
+    """
+    compared: list[int] = []
     for place in count():
-        probe = _ProbedRow(row, place)
+        probe = _ProbedRow(row, compared, place)
         is_true = _is_true_or_fails(function, probe)
         if probe.null is None:
             return
         if probe.null.is_operand or probe.null.is_compared and not is_true:
             _refuse_null(probe.null.column)
+        if probe.null.is_compared:
+            compared.append(place)
 
 
 def _is_true_or_fails(function: Callable[[Any], Any], probe: _ProbedRow) -> bool:
@@ -123,12 +128,20 @@ class _Null:
         return hash(None)
 
     def __eq__(self, other: object) -> bool:
-        self.is_compared |= other is not None and not self._may_be_tested(sys._getframe(1))
-        return True
+        return self._compare(other, sys._getframe(1))
 
     def __ne__(self, other: object) -> bool:
-        self.is_compared |= other is not None and not self._may_be_tested(sys._getframe(1))
-        return False
+        return not self._compare(other, sys._getframe(1))
+
+    def _compare(self, other: object, frame: FrameType) -> bool:
+        """Whether it counts as equal. `== None` is `IS NULL`, but a value that happens to be None is NULL."""
+        is_null = other is None or type(other) is _Null
+        if other is None and _follows_literal_none(frame):
+            return True
+        if self._may_be_tested(frame):
+            return True
+        self.is_compared = True
+        return not is_null
 
     def _operate(self, _: object) -> NoReturn:
         self.is_operand |= not self._may_be_tested(sys._getframe(1))
@@ -138,27 +151,46 @@ class _Null:
 
     def _may_be_tested(self, frame: FrameType) -> bool:
         """Whether it is in a variable, and an `is None` may have kept the real None from this use."""
-        is_variable = any(value is self for value in frame.f_locals.values())
-        names = (it.opname for it in dis.get_instructions(frame.f_code))
-        return is_variable and any(name == "IS_OP" or name.endswith("_NONE") for name in names)
+        variables = [name for name, value in dict.items(dict(frame.f_locals)) if value is self]
+        # The library wraps the operand of a test in a call.
+        instructions = [it for it in dis.get_instructions(frame.f_code) if "CALL" not in it.opname]
+        return any(_tests_for_none(instructions[at : at + 3], variables) for at in range(len(instructions) - 2))
+
+
+def _tests_for_none(instructions: list[dis.Instruction], variables: list[str]) -> bool:
+    load, second, third = instructions
+    # One instruction can have two variables, and `x := value` leaves the value for the test.
+    name = load.argval[-1] if type(load.argval) is tuple and load.argval else load.argval
+    if "FAST" not in load.opname and "DEREF" not in load.opname or name not in variables:
+        return False
+    return second.opname.endswith("_NONE") or second.opname == "LOAD_CONST" and third.opname == "IS_OP"
+
+
+def _follows_literal_none(frame: FrameType) -> bool:
+    """Whether the right side of the running comparison is the constant None, or a constant tuple with it."""
+    earlier = [it for it in dis.get_instructions(frame.f_code) if it.offset < frame.f_lasti and "CALL" not in it.opname]
+    return bool(earlier) and earlier[-1].opname == "LOAD_CONST"
 
 
 class _ProbedRow(dict):  # type: ignore[type-arg]
-    """A row in which one read of a None gives a `_Null`."""
+    """A row in which some reads of a None give a `_Null`: those with the numbers in `earlier`, and then `place`."""
 
-    def __init__(self, row: dict[str, Any], place: int) -> None:
+    def __init__(self, row: dict[str, Any], earlier: list[int], place: int) -> None:
         super().__init__(dict.items(row))
-        self._reads_left = place
+        self._earlier = earlier
+        self._place = place
+        self._reads = 0
         self.null: _Null | None = None
 
     def __getitem__(self, column: str) -> Any:
         value = super().__getitem__(column)
         if value is not None or self.null is not None:
             return value
-        if self._reads_left:
-            self._reads_left -= 1
-            return None
 
+        number = self._reads
+        self._reads += 1
+        if number < self._place:
+            return _Null(column) if number in self._earlier else None
         self.null = _Null(column)
         return self.null
 

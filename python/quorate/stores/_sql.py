@@ -11,7 +11,7 @@ from .._environment import settings
 from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
 from .._tasks import CancelledError
-from .._tasks.sessions import purpose_of_session
+from .._order import items_of
 from .._tasks.waits import current_loop, running
 from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
@@ -115,10 +115,17 @@ def _options(on: Any) -> type[Sql]:
     return db._role if type(db) is Ref else type(db)
 
 
+def _has_slow_commits() -> bool:
+    has_clock = settings.is_timed() and settings.last_tick() and settings.delay_ms
+    return bool(has_clock) and not settings.has_former_orders()
+
+
 @cache
 def _observers() -> str:
     """What in the model can notice a single write before its commit. Only then is that commit a step of its own."""
     has_level = any(name == "transaction" and count for name, count in mentions.commands)
+    if _has_slow_commits():
+        return "OfWrites"
     if has_level or "level" in mentions.keywords or mentions.texts & {"repeatable read", "serializable"}:
         return "OfWrites"
     return "OfLocks" if any(it in mentions.keywords or it in mentions.texts for it in _WITHOUT_WAIT) else "None"
@@ -464,9 +471,26 @@ class Sql(Statements, Store):
 
     @classmethod
     def _matters_late(cls, request: Any, session: Any) -> bool:
-        """A transaction without its commit leaves only locks. Unless a statement tests those, that is a delay."""
-        is_in_transaction = session is not None and not purpose_of_session(session)
-        return not is_in_transaction or _observers() != "None" or request[0] in ("Commit", "Advisory")
+        """In a session, a plain read leaves nothing, and a rollback only does what the end of the session does."""
+        is_read = request[0] == "Rows" and request[1] == ("Select",) and _observers() != "OfWrites"
+        return session is None or not (is_read or request[0] == "Rollback")
+
+    def _offer_steps(self, choices: list[list[Any]]) -> None:
+        """The commit of a single write takes up to one delay, if a statement can read the clock before it."""
+        if not _has_slow_commits():
+            return super()._offer_steps(choices)
+
+        slow = [options for options in choices if any(option[0] == ("Finish",) for option in options)]
+        super()._offer_steps([options for options in choices if options not in slow])
+
+        before = list(items_of(running.loop.slow_steps))
+        steps = [option for options in slow for option in options]
+        for option in sorted({*before, *steps}, key=repr):
+            if option not in steps:
+                self.cancel_timer(self.continue_command, option)
+            elif option not in before:
+                self.set_timer(self.continue_command, option, ms=(0, settings.delay_ms or 0))
+        running.loop.slow_steps = frozenset(steps)
 
     def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
         if settings.has_former_orders():

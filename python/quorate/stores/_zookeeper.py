@@ -547,6 +547,14 @@ class ZooKeeper(Store):
         if how != "Nothing":
             super().expiry(("Session", session))
 
+    @classmethod
+    def _stranded(cls, name: str, fields: Json) -> list[Json]:
+        """A write can still arrive after its error, but not after the client has connected again."""
+        if name == "Disconnected":
+            return super()._stranded(name, fields)
+        is_write = name == "Execute" and decode(fields["request"])[1][0] in ("Close", "Create", "Delete", "Set")
+        return [{name: {**fields, "~stranded": True}}] if is_write and "~stranded" not in fields else []
+
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """While pings are missed, the next write is the last of its session: it takes effect, and its answer is lost.
 
