@@ -282,7 +282,7 @@ class Errors(SqlCase):
         for statements in ['self.get("t", 1), self.update("t", 1, n=1)', 'self.update("t", n=1)']:
             head = f"class Db(stores.Sql):\n    def work(self): return {statements}"
             self.script(f"Db.one({TWO_ROWS})", "await store.work()", head)
-            self.quorate("check model.py", 2, "one(atomic_methods=True)", "the client")
+            self.quorate("check model.py", 2, "a method of `Sql`", "one(atomic_methods=True)")
             self.script(f"Db.one({TWO_ROWS}, atomic_methods=True)", "await store.work()", head)
             self.quorate("check model.py", 0)
 
