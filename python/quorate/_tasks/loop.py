@@ -28,7 +28,8 @@ if TYPE_CHECKING:
     from .writer import Writer
 
 _OF_STORES = ("leftovers", "slow_steps")
-COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts", *_OF_STORES)
+_OF_TASKS = ("tokens", "ranks", "clients", "closed_sessions", "choices", "action_counts")
+COUNTS = ("restarts", "ticks", *_OF_TASKS, *_OF_STORES)
 """The attributes of a loop that are plain values."""
 
 TASKS_MAX = 64
