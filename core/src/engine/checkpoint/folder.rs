@@ -1,7 +1,7 @@
 //! Checkpoint files: written atomically and verified by checksum.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -80,7 +80,7 @@ impl Folder {
     pub(super) fn write(&self, name: &str, pieces: impl IntoIterator<Item: AsRef<[u8]>>) -> io::Result<Kept> {
         fs::create_dir_all(&self.path)?;
         let unfinished = self.path.join(format!("{name}.tmp"));
-        let mut file = File::create(&unfinished)?;
+        let mut file = BufWriter::new(File::create(&unfinished)?);
         let mut sum = crc32fast::Hasher::new();
         let mut bytes = 0;
         for piece in pieces {
@@ -89,8 +89,7 @@ impl Folder {
             sum.update(piece);
             bytes += piece.len() as u64;
         }
-        file.sync_all()?;
-        drop(file);
+        file.into_inner()?.sync_all()?;
         fs::rename(unfinished, self.path.join(name))?;
         Ok(Kept { name: name.to_owned(), bytes, sum: sum.finalize() })
     }

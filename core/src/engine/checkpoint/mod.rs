@@ -1,8 +1,8 @@
 //! Checkpoints let a stopped or killed search resume.
 //!
 //! A checkpoint holds the search at its last complete level: all levels, the findings, the counts and the [interning
-//! tables](crate::system::SavedTables::save_tables). Each level is an immutable file, so a checkpoint writes only the
-//! new ones. The manifest is written last and atomically. Whenever the process dies, the folder holds a complete
+//! tables](crate::system::SavedTables::save_tables). The levels that are new in a checkpoint share one immutable file,
+//! which has the name of the first. So a deep search does not wait for the disk at each level. The manifest is written last and atomically. Whenever the process dies, the folder holds a complete
 //! checkpoint: this one or the previous one.
 //!
 //! The visited set is not saved. It is rebuilt from the levels.
@@ -25,7 +25,7 @@ mod record;
 #[cfg(test)]
 mod tests;
 
-use std::io::{self, Read};
+use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -79,21 +79,22 @@ impl Checkpoints {
 /// The manifest's entry for a level.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct LevelRow {
+    /// Consecutive levels with the same file follow one another in it.
     file: Kept,
     /// By part: the index of its packing, and its bytes.
     parts: Vec<(usize, usize)>,
 }
 
 impl LevelRow {
-    /// Passes the states to `take`, some at a time, in the packing `to`.
+    /// Passes the states to `take`, some at a time, in the packing `to`. They come next in `file`.
     fn read(
         &self,
+        file: &mut dyn Read,
         folder: &Folder,
         packings: &[Arc<Packing>],
         to: &Packing,
         take: &mut dyn FnMut(Vec<Block>) -> Result<(), CheckpointError>,
     ) -> Result<(), CheckpointError> {
-        let mut file = folder.open(&self.file)?;
         for &(packing_ix, mut left) in &self.parts {
             let packing = packings.get(packing_ix).ok_or_else(|| folder.damaged("checkpoint"))?;
             let record = Record::of(packing);
@@ -229,14 +230,17 @@ impl Keeper {
         let last = packings.last().filter(|_| !manifest.levels.is_empty());
         let packing = Arc::new(last.ok_or_else(|| folder.damaged("checkpoint"))?.widened(&[]));
         let mut levels = Vec::new();
-        for row in &manifest.levels {
-            let mut blocks = Vec::new();
-            row.read(&folder, &packings, &packing, &mut |mut run| {
-                store(&mut run, disk).map_err(|error| refused(error.to_string()))?;
-                blocks.extend(run);
-                Ok(())
-            })?;
-            levels.push(Level::new(&packing, blocks));
+        for rows in manifest.levels.chunk_by(|one, next| one.file == next.file) {
+            let mut file = BufReader::new(folder.open(&rows[0].file)?);
+            for row in rows {
+                let mut blocks = Vec::new();
+                row.read(&mut file, &folder, &packings, &packing, &mut |mut run| {
+                    store(&mut run, disk).map_err(|error| refused(error.to_string()))?;
+                    blocks.extend(run);
+                    Ok(())
+                })?;
+                levels.push(Level::new(&packing, blocks));
+            }
         }
         if here {
             self.number = 1 + manifest.tables.name.split_once('-').and_then(|(_, n)| n.parse().ok()).unwrap_or(0);
@@ -261,17 +265,8 @@ impl Keeper {
         if kernel.levels.len() < self.levels.len() {
             return Ok(());
         }
-        for (depth, level) in kernel.levels.iter().enumerate().skip(self.levels.len()) {
-            let record = Record::of(level.packing());
-            let mut keys = Vec::new();
-            let parts = vec![(self.packing_ix(level.packing()), level.state_count() * record.bytes())];
-            let pieces = level.blocks().iter().map(|block| {
-                block.read(level.packing().limb_count, &mut keys);
-                record.write(&keys)
-            });
-            let file = self.folder.write(&format!("level-{depth:05}"), pieces)?;
-            self.levels.push(LevelRow { file, parts });
-        }
+        self.write_levels(&kernel.levels[self.levels.len()..])?;
+
         // The last packing is that of the set.
         let packing_ix = self.packing_ix(&kernel.packing);
         let last = self.packings.len() - 1;
@@ -303,6 +298,30 @@ impl Keeper {
         self.number += 1;
         if let Some(before) = self.tables.replace(name) {
             self.folder.remove(&before);
+        }
+        Ok(())
+    }
+
+    /// Writes the levels that follow those of the last checkpoint.
+    fn write_levels(&mut self, new: &[Arc<Level>]) -> io::Result<()> {
+        if new.is_empty() {
+            return Ok(());
+        }
+
+        let pieces = new.iter().flat_map(|level| {
+            let record = Record::of(level.packing());
+            let mut keys = Vec::new();
+            level.blocks().iter().map(move |block| {
+                block.read(level.packing().limb_count, &mut keys);
+                record.write(&keys)
+            })
+        });
+        let file = self.folder.write(&format!("level-{:05}", self.levels.len()), pieces)?;
+
+        for level in new {
+            let bytes = level.state_count() * Record::of(level.packing()).bytes();
+            let parts = vec![(self.packing_ix(level.packing()), bytes)];
+            self.levels.push(LevelRow { file: file.clone(), parts });
         }
         Ok(())
     }

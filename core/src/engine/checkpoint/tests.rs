@@ -63,6 +63,21 @@ fn search_resumes_after_stopping_within_a_level() {
     assert_eq!(without_time(should_continue(folder.path(), &settings(1), true)).statistics(), alone.statistics());
 }
 
+#[test]
+fn each_checkpoint_adds_one_file_however_many_levels_it_has() {
+    let folder = tempfile::tempdir().unwrap();
+    for (depth, resume) in [(9, false), (9, true), (20, true)] {
+        should_continue(folder.path(), &to_depth(depth), resume);
+    }
+
+    let names = folder.path().read_dir().unwrap().map(|file| file.unwrap().file_name().into_string().unwrap());
+    let levels = std::collections::BTreeSet::from_iter(names.filter(|name| name.starts_with("level")));
+    assert_eq!(Vec::from_iter(levels), ["level-00000", "level-00010"]);
+
+    let alone = without_time(explore(&numbers(), &settings(1), &Silent));
+    assert_eq!(without_time(should_continue(folder.path(), &settings(1), true)).statistics(), alone.statistics());
+}
+
 fn refusal(folder: &Path, identity: Json) -> String {
     let checkpoints = Checkpoints { identity, ..checkpoints(folder, true) };
     explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints).unwrap_err()
@@ -75,7 +90,7 @@ fn damaged_or_mismatched_checkpoint_is_rejected() {
     let ours = || json!({ "size": 30_000 });
     let other = refusal(folder.path(), json!({ "size": 7 }));
     assert!(other.ends_with("to another search: search.size is 30000 in the checkpoint, but 7 in this run"), "{other}");
-    for name in ["level-00005", "tables-0", "checkpoint"] {
+    for name in ["level-00000", "tables-0", "checkpoint"] {
         let file = folder.path().join(name);
         let whole = std::fs::read(&file).unwrap();
         let mut changed = whole.clone();
