@@ -90,6 +90,8 @@ def _watch(name: str, result: Any) -> Globals:
 
 def end_call() -> None:
     """Empties the caches, and refuses a change of a result."""
+    if not _of_call:
+        return
     results, _of_call[:] = list(_of_call), []
     for wrapper, _ in results:
         wrapper.cache_clear()

@@ -13,7 +13,7 @@ from ._context import context, is_typo, own_places
 from ._frames import Frame
 from ._probes import FUNCTIONS, blocks, numbers, reached
 from ._show import variables
-from ._steps import Agenda
+from ._steps import enabled_actions
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -100,7 +100,7 @@ def _header_end(statement: Any, inner: list[tuple[Any, list[Any]]]) -> int:
 
 def _is_in_guard(frame: Any) -> bool:
     """Every step evaluates the guards of all actions."""
-    while frame and frame.f_code is not Agenda.enabled_actions.__code__:
+    while frame and frame.f_code is not enabled_actions.__code__:
         frame = frame.f_back
     return frame is not None
 

@@ -9,7 +9,7 @@ from ._declare import declared
 from ._tasks.calls import Call
 from ._tasks.waits import RETURN as RETURN
 from ._tasks.waits import current_loop
-from ._values import NodeId, Opaque, Record, canonical, decode, encode, encode_named, has_mutable_part
+from ._values import SCALARS, NodeId, Opaque, Record, canonical, decode, encode, encode_named, has_mutable_part
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -47,6 +47,9 @@ background: set[Any] = set()
 """The methods under `@task`."""
 actions: dict[Any, Action] = {}
 CHOICES_MAX = 16
+_own_calls: dict[Any, dict[str, Any]] = {}
+"""The timers and options so far whose arguments are scalars. Most steps set the same few."""
+_OWN_CALLS_MAX = 10_000
 
 
 class Durable:
@@ -518,7 +521,16 @@ class Node(Record):
 
     def _own_call(self, handler: Any, args: tuple[Any, ...]) -> dict[str, Any]:
         if getattr(handler, "__self__", None) is self:
+            # `True` equals 1, so the types are part of the key.
+            key = type(self), handler.__func__, *map(type, args)
+            is_kept = SCALARS.issuperset(key[2:])
+            if is_kept and (known := _own_calls.get((key, args))):
+                return known
+
             for name, method in self._methods.items():
                 if method is handler.__func__:
-                    return message(name, method, args, {})
+                    call = message(name, method, args, {})
+                    if is_kept and len(_own_calls) < _OWN_CALLS_MAX and len(args) == len(parameters(method)[1]):
+                        _own_calls[key, args] = call
+                    return call
         refuse("expected a public method of this node, without parentheses: `self.method`")

@@ -13,7 +13,7 @@ from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
 from ._rewrite import asserting, returning
-from ._values import decode, decode_field
+from ._values import SCALARS, decode, decode_field
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -95,7 +95,7 @@ class Condition:
         """The evidence: against a claim, or of a witness. A step counts only if it changes what the call has read."""
         context.function, context.scene = self.function, (scene := Scene(self, request))
         try:
-            found = self._call()
+            found = self.call()
         except BaseException as error:
             is_own = isinstance(error, Exception) and not isinstance(error, MemoryError) or error is context.mistake
             if not is_own or scene.counts():
@@ -120,7 +120,8 @@ class Condition:
         places = [{"file": context.files[path], "line": line} for path, line in self.failed_at if path in context.files]
         return {**finding, "fields": [name for _, name, _ in values], **(places[0] if places else {})}
 
-    def _call(self) -> str | None:
+    def call(self) -> str | None:
+        """The evidence in the scene of the context."""
         if self.subjects is None:
             return self._call_with()
         for node in self.subjects:
@@ -253,7 +254,7 @@ class Scene:
             refuse(f"`{name}` is not durable, so it is never saved; declare it as `durable(first_value)`")
         self.require(part in self.request[end]["nodes"][subject._id], "saved")
         value = decode_field(kind, name, self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
-        if self.has_fixed_values and _is_immutable(value):
+        if self.has_fixed_values and is_immutable(value):
             self._immutables[key] = value
         return value
 
@@ -264,9 +265,11 @@ class Scene:
             refuse(f"the code of the property does not show that it reads `{name}`; {advice}")
 
 
-def _is_immutable(value: Any) -> bool:
+def is_immutable(value: Any) -> bool:
     kind = type(value)
-    return value is None or kind in (int, bool, str) or kind is tuple and all(map(_is_immutable, value))
+    if kind is not tuple:
+        return kind in SCALARS
+    return SCALARS.issuperset(map(type, value)) or all(map(is_immutable, value))
 
 
 class View:

@@ -40,13 +40,17 @@ _call_counts: dict[tuple[Any, ...], int] = {}
 
 def is_rerun_due(request: dict[str, Any]) -> bool:
     """Counts the call that has just run."""
-    path = request["op"], request.get("condition"), frozenset(reached)
+    return is_rerun_due_on((request["op"], request.get("condition"), frozenset(reached)))
+
+
+def is_rerun_due_on(path: tuple[Any, ...]) -> bool:
+    """Counts a call with this operation, this condition and these probes."""
     count = _call_counts[path] = _call_counts.get(path, 0) + 1
-    return count <= FIRST_CALLS or count % INTERVAL == 0 or _may_have_outside_state()
+    return count <= FIRST_CALLS or count % INTERVAL == 0 or may_have_outside_state()
 
 
 @cache
-def _may_have_outside_state() -> bool:
+def may_have_outside_state() -> bool:
     own = {scope["__name__"].partition(".")[0] for scope in mentions.scopes.values()}
     imported: set[str] = set()
     for text in context.texts.values():

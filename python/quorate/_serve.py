@@ -8,7 +8,7 @@ import json
 import signal
 import sys
 
-from . import _caches, _steps
+from . import _batches, _caches, _steps
 from ._context import (
     HANDLER,
     LOADING,
@@ -31,7 +31,7 @@ from ._labels import declarations
 from ._load import Loader
 from ._mentions import mentions
 from ._nodes import parameters
-from ._order import orders
+from ._order import first_order, orders
 from ._output import Discard, during_search
 from ._probes import reached
 from ._properties import conditions, read
@@ -120,6 +120,17 @@ def _difference(request: Json, one: Json, other: Json) -> str:
     return "its effects differ" if one.get("effects") != other.get("effects") else "its results differ"
 
 
+def _require_same(request: Json, first: Json, other: Json, has_orders: bool) -> None:
+    """Refuses two runs of a call that differ."""
+    if other == first or _essence(other) == _essence(first):
+        return
+    difference = _difference(request, first, other)
+    if has_orders:
+        cause = "it depends on the order of a set, or of a dict from a state or a message"
+        refuse(f"{cause}: {difference}; use `sorted`, a list or a choice")
+    refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
+
+
 def _remedies(error: BaseException, place: tuple[str, int]) -> str | None:
     """For an exception that a fault has caused. None if the model has made it itself."""
     if f"raise {type(error).__name__}" in source_line(*place):
@@ -144,6 +155,8 @@ class _Server:
         self.globals: Any = None
         self.ticks_left: int | None = None
         self.ticks = CALL_TICKS
+        self.tick_count = 0
+        self.batches: _batches.Batches | None = None
         self.discard, self.output = Discard(), during_search()
 
     def write(self, answer: Json) -> None:
@@ -160,6 +173,7 @@ class _Server:
         return answer
 
     def tick(self, *_: object) -> None:
+        self.tick_count += 1
         if self.ticks_left is not None:
             self.ticks_left -= 1
             if self.ticks_left <= 0:
@@ -181,7 +195,9 @@ class _Server:
 
                 context.phase = OTHER
                 sys.stdout = self.discard
-                return falsify(request, self.loader.modules, lambda made_up: self.run(made_up, _first_order))
+                return falsify(request, self.loader.modules, lambda made_up: self.run(made_up, first_order))
+            if request["op"] in ("expand", "judge_all"):
+                return self.batch(request)
             if request["op"] == "diagram":
                 return self.diagram(request)
             if request["op"] == "forget":
@@ -232,8 +248,45 @@ class _Server:
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         traits["partial_steps"] = True
         traits["prints"] = bool({"print", "pprint"} & mentions.names) or mentions.has_name("stdout")
+        traits["batches"] = not traits["prints"] and _batches.is_possible()
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
+
+    def batch(self, request: Json) -> Json:
+        # A traced request is the second attempt. The call that has ended the process may be one that no run has.
+        if request.get("trace"):
+            refuse("a batch is not repeated")
+
+        self.batches = self.batches or _batches.Batches(self)
+        answer = self.batches.expand(request) if request["op"] == "expand" else self.batches.judge_all(request)
+        self.ticks_left = None
+        return answer
+
+    def end_plain_run(self) -> None:
+        """Tests what a run of the model's code has left behind, and gives the next one its time."""
+        self.ticks_left = self.ticks
+        _caches.end_call()
+        self.globals.check()
+        if context.mistake:
+            raise context.mistake
+
+    def undo_plain_run(self) -> None:
+        """Restores the globals after a run that has failed, so that its repeat fails in the same way."""
+        self.ticks_left = None
+        for undo in (_caches.end_call, self.globals.check):
+            try:
+                undo()
+            except ModelError:
+                continue
+
+    def failure_of_rerun(self, request: Json, first: Json) -> Json | None:
+        """Runs a call that has given the answer `first`. Returns the answer of a failure if that does not repeat."""
+        try:
+            _require_same(request, first, self.run(request, first_order), has_orders=False)
+        except BaseException as error:
+            self.ticks_left = None
+            return self.explain(error)
+        return None
 
     def diagram(self, request: Json) -> Json:
         from ._diagrams import diagram
@@ -269,7 +322,7 @@ class _Server:
         sys.stdout = printed
         sys.settrace(recording.tracer)
         try:
-            self.run({**request, "op": request["step"]}, _first_order)
+            self.run({**request, "op": request["step"]}, first_order)
         except BaseException as error:
             recording.fail(error)
         finally:
@@ -311,7 +364,7 @@ class _Server:
     def call(self, request: Json) -> Json:
         """Runs a call in each order of the sets and dicts that it iterates over, or else perhaps twice."""
         try:
-            first = self.run(request, _first_order)
+            first = self.run(request, first_order)
         except Cut as bound:
             if request["op"] == "tick":
                 refuse("`on_tick`, `until` and guards cannot read the clock; use `sleep` or a timer")
@@ -324,14 +377,9 @@ class _Server:
         if request["op"] in ("label", "show") or not (has_orders or is_rerun_due(request)):
             return first
         sys.stdout = self.discard
-        for pick in orders.others() if has_orders else (_first_order,):
+        for pick in orders.others() if has_orders else (first_order,):
             other = self.run(request, pick)
-            if other != first and _essence(other) != _essence(first):
-                if has_orders:
-                    cause = "it depends on the order of a set, or of a dict from a state or a message"
-                    refuse(f"{cause}: {_difference(request, first, other)}; use `sorted`, a list or a choice")
-                difference = _difference(request, first, other)
-                refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
+            _require_same(request, first, other, has_orders)
             keep_shared_questions(first, other)
         return first
 
@@ -362,7 +410,7 @@ class _Server:
         self.ticks, sys.stdout = 3, self.discard
         self.trace(count)
         try:
-            self.run(request, _first_order)
+            self.run(request, first_order)
         finally:
             sys.settrace(None)
 
@@ -434,16 +482,12 @@ class _Debugged(_Server):
         from bdb import BdbQuit
 
         try:
-            return self.run(request, _first_order)
+            return self.run(request, first_order)
         except (BdbQuit, SystemExit):
             sys.breakpointhook = _ignore
             return {}
         finally:
             sys.settrace(None)
-
-
-def _first_order(_: int) -> int:
-    return 0
 
 
 def _ignore(*_: object, **__: object) -> None:

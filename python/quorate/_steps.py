@@ -82,7 +82,7 @@ def step(request: Json) -> Json:
         )
     if me._role._is_store:
         return _outcome_of_store(request, node, loop)
-    outcome = verified(request, {"state": _state(node, loop), "effects": _effects()})
+    outcome = verified(request, {"state": _state(node, loop), "effects": checked_effects()})
     _raise_forgotten(node, loop, is_partial="partial" in request)
     # A client library that this step has made wakes all tasks.
     if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
@@ -122,7 +122,7 @@ def _with_tasks(state: Json, tasks: Json | None) -> Json:
 
 def _outcome_of_store(request: Json, node: Any, loop: Loop) -> Json:
     state = dialogue.pass_on(node, lambda: _state(node, loop))
-    outcome = verified(request, {"state": state, "effects": _effects()})
+    outcome = verified(request, {"state": state, "effects": checked_effects()})
     # The bound on abandoned calls reads which calls wait in the store.
     if request["op"] != "start" and not is_bounded(request):
         outcome[QUESTIONS] = dialogue.questions()
@@ -170,7 +170,7 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
             loop.choices.pop(fields.get("~key", name), None)
         elif action := action_of(fields):
             name = agenda.acted = action
-            agenda.enabled.pop(_action_key(name, encode_named(arguments_of(fields))), None)
+            agenda.enabled.pop(action_key(name, encode_named(arguments_of(fields))), None)
             if actions[node._methods[name]].times is not None:
                 loop.action_counts[name] = loop.action_counts.get(name, 0) + 1
         _call(node, loop, op, tag, fields)
@@ -219,8 +219,34 @@ def _copies_of_state(node: Any, arguments: Json) -> Iterator[tuple[str, Any, Any
                     yield name, copy, encode(copy)
 
 
-def _action_key(name: str, arguments: Json) -> tuple[str, str]:
+def action_key(name: str, arguments: Json) -> tuple[str, str]:
     return name, repr(sorted(arguments.items()))
+
+
+def enabled_actions(node: Any, loop: Loop) -> dict[tuple[str, str], Json]:
+    """The timer of each call of an action that is possible now."""
+    enabled, counts = {}, loop.action_counts
+    running_names = {task.name for task in loop.tasks.values()} if node._actions else ()
+    for name, action in node._actions.items():
+        if name not in running_names and (action.times is None or counts.get(name, 0) < action.times):
+            context.function = node._methods[name]
+            key = "~each" if action.is_each_fair else "~action"
+            marks = {key: name, **({} if action.is_fair else {"~optional": True})}
+            for arguments in action.arguments(node):
+                enabled[action_key(name, arguments)] = {message_name(name): {**arguments, **marks}}
+    return enabled
+
+
+def emit_action_changes(
+    node: Any, before: dict[tuple[str, str], Json], after: dict[tuple[str, str], Json], acted: str | None
+) -> None:
+    """Sets and cancels the timers of actions. `acted` is the action that has run, whose call `before` lacks."""
+    for call in sorted(after.keys() ^ before.keys()):
+        emit("set_timer" if call in after else "cancel_timer", after.get(call) or before[call])
+    if acted and node._actions[acted].has_alternatives and not settings.has_former_orders():
+        # Its other calls start over. So this one satisfies their fairness, even if it has changed nothing.
+        for call in sorted(it for it in after.keys() & before.keys() if it[0] == acted):
+            emit("set_timer", after[call])
 
 
 class Agenda:
@@ -234,35 +260,18 @@ class Agenda:
         self.acted: str | None = None
         """The action that this step runs."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
-        self.enabled = {} if is_start else self.enabled_actions()
+        self.enabled = {} if is_start else enabled_actions(node, loop)
         """The timers of actions that are set."""
 
-    def enabled_actions(self) -> dict[tuple[str, str], Json]:
-        enabled, counts = {}, self.loop.action_counts
-        running_names = {task.name for task in self.loop.tasks.values()} if self.node._actions else ()
-        for name, action in self.node._actions.items():
-            if name not in running_names and (action.times is None or counts.get(name, 0) < action.times):
-                context.function = self.node._methods[name]
-                key = "~each" if action.is_each_fair else "~action"
-                marks = {key: name, **({} if action.is_fair else {"~optional": True})}
-                for arguments in action.arguments(self.node):
-                    enabled[_action_key(name, arguments)] = {message_name(name): {**arguments, **marks}}
-        return enabled
-
     def update(self) -> None:
-        function, offers, enabled = context.function, self.loop.offers(), self.enabled_actions()
+        function, offers, enabled = context.function, self.loop.offers(), enabled_actions(self.node, self.loop)
         context.function = function
         for key in sorted({*self.offers, *offers}):
             old, new = [] if key == self.taken else self.offers.get(key, []), offers.get(key, [])
             if [(id(task), id(it)) for task, it in old] != [(id(task), id(it)) for task, it in new]:
                 options = [[task.resumption()] if it is None else it.options(task) for task, it in new]
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
-        for call in sorted(enabled.keys() ^ self.enabled.keys()):
-            emit("set_timer" if call in enabled else "cancel_timer", enabled.get(call) or self.enabled[call])
-        if self.acted and self.node._actions[self.acted].has_alternatives and not settings.has_former_orders():
-            # Its other calls start over. So this one satisfies their fairness, even if it has changed nothing.
-            for call in sorted(it for it in enabled.keys() & self.enabled.keys() if it[0] == self.acted):
-                emit("set_timer", enabled[call])
+        emit_action_changes(self.node, self.enabled, enabled, self.acted)
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)
@@ -299,7 +308,7 @@ def _state(node: Any, loop: Loop) -> Json:
     return {**state, TASKS: tasks} if tasks else state
 
 
-def _effects() -> list[list[Any]]:
+def checked_effects() -> list[list[Any]]:
     effects = [effect for effect in context.effects if effect]
     for place, effect in enumerate(effects):
         if effect[0] == "set_timer":

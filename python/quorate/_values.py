@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 
     Class = TypeVar("Class", bound=type)
 
-_SCALARS = frozenset([type(None), bool, int, str])
+SCALARS = frozenset([type(None), bool, int, str])
 """Most fields are these. They are copied without a call."""
+_SMALL = 1 << 29
+"""Python compares smaller numbers faster."""
 _UNORDERED = ("#set", "#frozenset", "#map")
 BYTES_KEY = "~bytes"
 """The hidden field of encoded bytes. Their tag is their literal, which reports show."""
@@ -162,7 +164,7 @@ def is_plain_class(kind: type) -> bool:
 def members(value: Any) -> Iterable[tuple[Any, Any]]:
     """The parts of a value in a field, each with its index, key or attribute. Keys and the items of sets are none."""
     kind = type(value)
-    if kind in _SCALARS or isinstance(value, NodeId | Opaque | type) or id(value) in constant_numbers:
+    if kind in SCALARS or isinstance(value, NodeId | Opaque | type) or id(value) in constant_numbers:
         return ()
     if isinstance(value, list | tuple):
         return enumerate(value)
@@ -176,7 +178,7 @@ def members(value: Any) -> Iterable[tuple[Any, Any]]:
 def has_mutable_part(value: Any) -> bool:
     kind = type(value)
     if (
-        kind in _SCALARS
+        kind in SCALARS
         or isinstance(value, NodeId | bytes)
         or id(value) in constant_numbers
         or hasattr(kind, "__members__")
@@ -221,24 +223,32 @@ def encode(value: Any, seen: set[int] | None = None) -> Any:
         return value
     if kind is int:
         return value if -(2**63) <= value < 2**63 else refuse("a number has more than 64 bits")
+    if kind is tuple or kind is Token:
+        return {"#tuple": _encode_items(value, seen)}
     if isinstance(value, NodeId):
         return {"#node": value._id}
     if kind is Encoded:
         return value.json
-    if kind is tuple or kind is Token:
-        return {"#tuple": [encode(item, seen) for item in value]}
     if kind is FrozenSet or kind is frozenset:
         return {"#frozenset": sorted([_encode_key(item, seen) for item in items_of(value)], key=repr)}
     if seen is not None and kind.__hash__ is None and kind is not Opaque:
         _own(value, seen)
     if kind is list:
-        return [encode(item, seen) for item in value]
+        return _encode_items(value, seen)
     if kind is Set or kind is set:
         return {"#set": sorted([_encode_key(item, seen) for item in items_of(value)], key=repr)}
     if kind is Dict or kind is dict:
         entries = [[_encode_key(key, seen), encode(item, seen)] for key, item in dict.items(value)]
         return {"#map": sorted(entries, key=repr)}
     return _encode_instance(value, seen) if is_value_class(kind) else _encode_object(value, seen)
+
+
+def _encode_items(items: Any, seen: set[int] | None) -> list[Any]:
+    """Most lists have only small numbers or strings, which need no call."""
+    for item in items:
+        if not (type(item) is int and -_SMALL < item < _SMALL or type(item) is str):
+            return [encode(item, seen) for item in items]
+    return list(items)
 
 
 def _encode_key(key: Any, seen: set[int] | None) -> Any:
@@ -338,7 +348,7 @@ def decode(value: Any) -> Any:
         return context.nodes[items]
     if tag == "#tuple":
         is_token = tokens and len(items) == 2 and type(items[0]) is str and items[0] in tokens
-        return (Token if is_token else tuple)(map(decode, items))
+        return (Token if is_token else tuple)(items if SCALARS.issuperset(map(type, items)) else map(decode, items))
     if tag == "#set":
         return Set(map(decode, items))
     if tag == "#frozenset":
@@ -429,7 +439,7 @@ def restore(kind: Any, state: dict[str, Any]) -> Any:
     fields = record.__dict__
     for name, first in kind._first.items():
         value = state.get(name, first)
-        fields[name] = value if type(value) in _SCALARS else decode_field(kind, name, value)
+        fields[name] = value if type(value) in SCALARS else decode_field(kind, name, value)
     return record
 
 
@@ -444,7 +454,7 @@ def encode_named(values: dict[str, Any], seen: set[int] | None = None) -> dict[s
     encoded = {}
     try:
         for name, value in values.items():
-            is_plain = value is None or type(value) is int and 0 <= value < 1 << 29
+            is_plain = value is None or type(value) is int and 0 <= value < _SMALL
             encoded[name] = value if is_plain else encode(value, seen)
     except BaseException as error:
         if error is context.mistake:

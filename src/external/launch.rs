@@ -20,6 +20,7 @@ macro_rules! modules {
 pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
     "_ambient",
+    "_batches",
     "_caches",
     "_clock",
     "_codes",
@@ -57,6 +58,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_nodes",
     "_order",
     "_output",
+    "_plain",
     "_probes",
     "_properties",
     "_purity",
@@ -281,9 +283,9 @@ impl Launcher {
         self.failure_place.get().cloned()
     }
 
-    pub(super) fn count_call(&self, is_of_property: bool, waited: Duration) {
-        self.property_calls.fetch_add(is_of_property.into(), Ordering::Relaxed);
-        self.calls.fetch_add(1, Ordering::Relaxed);
+    pub(super) fn count_calls(&self, count: u64, of_properties: u64, waited: Duration) {
+        self.property_calls.fetch_add(of_properties, Ordering::Relaxed);
+        self.calls.fetch_add(count, Ordering::Relaxed);
         self.waited_us.fetch_add(waited.as_micros() as u64, Ordering::Relaxed);
     }
 

@@ -1,7 +1,7 @@
 //! The processes of one instance: one for each thread that needs one at the same time, as far as memory allows.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use quorate_core::dynamic::Term;
 use quorate_core::model::Refusal;
@@ -34,7 +34,7 @@ impl From<Refusal> for CallError {
 
 impl CallError {
     /// The error of an answer, if it has one.
-    fn of(answer: &Term) -> Option<Self> {
+    pub(super) fn of(answer: &Term) -> Option<Self> {
         let text = match answer.get("error")? {
             Term::Null => return None,
             Term::Text(text) => text.to_string(),
@@ -137,8 +137,13 @@ impl Pool {
             let name = self.launcher.name();
             return Err(CallError::Model(format!("{name} gave two results for one call: {one} and {other}")));
         }
-        self.launcher.count_call(is_of_property, started.elapsed());
+        self.launcher.count_calls(1, is_of_property.into(), started.elapsed());
         CallError::of(&answer).map_or(Ok(answer), Err)
+    }
+
+    /// Counts the calls within a batch.
+    pub(super) fn count_calls(&self, count: u64, of_properties: u64) {
+        self.launcher.count_calls(count, of_properties, Duration::ZERO);
     }
 
     /// The refusal of an answer that does not follow the protocol.

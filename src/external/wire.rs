@@ -8,12 +8,14 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use parking_lot::{Mutex, MutexGuard};
 use quorate_core::dynamic::{
-    Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
+    Batches, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
     StoreSteps, Term,
 };
 use quorate_core::model::{Edition, NetworkKind, ParamValue};
 use quorate_core::system::caveats::{Certainty, DeclaredCaveat, DeclaredKind};
-use quorate_core::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
+use quorate_core::system::{
+    Breakdown, Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value,
+};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
@@ -174,6 +176,7 @@ impl Program {
             slips: (!self.launcher.is_python()).then(|| Slips::new(model, &answer)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
             partial_steps: offers("partial_steps").then(PartialSteps::default),
+            has_batches: offers("batches") && self.debugger.is_none(),
             has_labels: offers("labels"),
             has_formers: offers("formers"),
             has_probes: offers("probes"),
@@ -201,6 +204,7 @@ struct Instance {
     slips: Option<Slips>,
     store_steps: Option<StoreSteps>,
     partial_steps: Option<PartialSteps>,
+    has_batches: bool,
     has_labels: bool,
     has_formers: bool,
     has_probes: bool,
@@ -250,6 +254,10 @@ fn parsed<T: DeserializeOwned>(term: &Term) -> Option<T> {
 fn probes(list: &Term) -> Vec<u32> {
     let probe = |item: &Term| if let Term::Int(probe @ 0..PROBES_MAX) = item { Some(*probe as u32) } else { None };
     items(list).unwrap_or_default().iter().filter_map(probe).collect()
+}
+
+fn judgement(answer: &Term) -> Option<Judgement> {
+    Some((optional_text(answer.get("found")?)?, items(&answer["read"]).map(<[Term]>::to_vec)))
 }
 
 impl Instance {
@@ -378,6 +386,37 @@ impl Instance {
     }
 }
 
+impl Batches for Instance {
+    fn call(&self, request: &Term) -> Option<Term> {
+        let answer = self.pool.call(request).ok()?;
+
+        let length = |list: &str| items(&answer[list]).map_or(0, <[Term]>::len) as u64;
+        // The pool has counted the batch as one call of a handler.
+        let of_properties = length("calls");
+        self.pool.count_calls((length("steps") / 2 + of_properties).saturating_sub(1), of_properties);
+        Some(answer)
+    }
+
+    fn effect(&self, effect: &Term) -> Option<Effect> {
+        Self::effect(self, effect)
+    }
+
+    fn reached(&self, answer: &Term) -> Vec<u32> {
+        probes(&answer["reached"])
+    }
+
+    fn judgement(&self, answer: &Term) -> Option<Judgement> {
+        judgement(answer)
+    }
+
+    fn failure(&self, answer: &Term) -> Option<Breakdown> {
+        Some(match CallError::of(answer)? {
+            CallError::Model(text) => Breakdown::Panic(text),
+            CallError::Refusal(refusal) => Breakdown::Refusal(refusal),
+        })
+    }
+}
+
 impl Handlers for Instance {
     fn description(&self) -> &Description {
         &self.description
@@ -411,6 +450,10 @@ impl Handlers for Instance {
         }
     }
 
+    fn batches(&self) -> Option<&dyn Batches> {
+        self.has_batches.then_some(self)
+    }
+
     fn count_down(&self, store: &str, record: &Term, ms: u32) -> Option<Term> {
         self.store_steps.as_ref()?.count_down(store, record, ms)
     }
@@ -430,9 +473,7 @@ impl Handlers for Instance {
     fn judge_reading(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Judgement, String> {
         let mut fields = vec![("condition", condition.into()), ("scene", scene.clone())];
         fields.extend(before.map(|before| ("before", before.clone())));
-        self.call("judge", fields, "a string or null in `found`", |answer| {
-            Some((optional_text(answer.get("found")?)?, items(&answer["read"]).map(<[Term]>::to_vec)))
-        })
+        self.call("judge", fields, "a string or null in `found`", judgement)
     }
 
     /// Without a diagram the search calls the condition, so a failure costs only time.

@@ -129,6 +129,12 @@ impl SearchLog for AnyCluster {
         self.steps.words().largest_pile()
     }
 
+    fn is_lone_dynamic_node(&self) -> bool {
+        let graphs = self.steps.graphs();
+        let behaviour = graphs.behaviour();
+        behaviour.is_dynamic() && behaviour.outline().members.len() == 1 && graphs.message_count(0) == 0
+    }
+
     fn largest_node(&self) -> Option<(&str, usize)> {
         let graphs = self.steps.graphs();
         let nodes = 0..graphs.behaviour().outline().members.len();

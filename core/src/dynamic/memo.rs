@@ -6,6 +6,7 @@ use std::sync::Arc;
 use parking_lot::{Mutex, RwLock};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
+use super::batches::Lookahead;
 use super::read_tree::ReadTree;
 use super::{Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
@@ -100,14 +101,16 @@ pub(crate) struct Memoised {
     objects: Memo<[Term; 2], (Term, Term)>,
     corruptions: Memo<(usize, Term), Vec<Term>>,
     forgotten: Memo<InFlight, Option<Forgotten>>,
+    ahead: Lookahead,
 }
 
 impl Drop for Memoised {
     /// Freeing many states takes seconds. The process usually ends before a thread has done that.
     fn drop(&mut self) {
         let steps = std::mem::take(self.steps.0.get_mut());
+        let ahead = std::mem::take(&mut self.ahead);
         if steps.len() >= FREED_ELSEWHERE_MIN {
-            let _ = std::thread::Builder::new().spawn(move || drop(steps));
+            let _ = std::thread::Builder::new().spawn(move || drop((steps, ahead)));
         }
     }
 }
@@ -128,22 +131,38 @@ impl Memoised {
             objects,
             corruptions,
             forgotten,
+            ahead: Lookahead::default(),
         }
     }
 
     pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Breakdown> {
         self.steps.get((node, call), &|(_, call)| {
+            let batches = self.code.batches();
+            if let (Some(batches), Call::Handle { state, event: Event::Timer(timer) }) = (batches, call)
+                && let Some(outcome) = attempt(|| Ok(self.ahead.step(batches, state, timer)))?
+            {
+                return outcome.map(Arc::new);
+            }
+
             let outcome = attempt(|| match call {
                 Call::Start { disk, restarts: 0, ticks: 0 } => self.code.start(node, disk.as_ref()),
                 Call::Start { disk, restarts, ticks } => self.code.restart_at(node, disk.as_ref(), *restarts, *ticks),
                 Call::Handle { state, event } => self.code.handle(node, state, event),
-            });
-            outcome.map(Arc::new)
+            })?;
+            if let (Some(_), Call::Start { .. }) = (batches, call) {
+                self.ahead.add_start(&outcome);
+            }
+            Ok(Arc::new(outcome))
         })
     }
 
     pub(crate) fn judge(&self, name: &'static str, scene: Term, before: Option<Term>) -> Result<Judgement, Breakdown> {
         self.judgements.get_keeping((name, scene, before), false, &|(name, scene, before)| {
+            if let (Some(batches), None) = (self.code.batches(), before)
+                && let Some(judgement) = attempt(|| Ok(self.ahead.judge(batches, name, scene)))?
+            {
+                return judgement;
+            }
             attempt(|| self.code.judge_reading(name, scene, before.as_ref()))
         })
     }

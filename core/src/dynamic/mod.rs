@@ -3,6 +3,7 @@
 //! A [`DynamicProtocol`] gives its names and types when it is asked, and all its values are [`Term`]s. The module
 //! `quorate::dynamic` has an example.
 
+mod batches;
 pub(crate) mod description;
 pub(crate) mod memo;
 mod protocol;
@@ -11,6 +12,7 @@ mod store_steps;
 mod surroundings;
 mod term;
 
+pub use batches::Batches;
 pub use description::Description;
 pub use protocol::{DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting};
 pub use store_steps::{DeclaredStep, StoreSteps};

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Description, Term};
+use super::{Batches, Description, Term};
 use crate::model::{Edition, NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
@@ -90,6 +90,12 @@ pub trait Handlers: Send + Sync {
 
     /// Runs the handler of a node for an event.
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String>;
+
+    /// How to make many calls at once, if the model has one node, and its code has no effect outside of its results.
+    #[doc(hidden)]
+    fn batches(&self) -> Option<&dyn Batches> {
+        None
+    }
 
     /// The state or the disk of a node that is this kind of store, `ms` later. `None` if it stays as it is.
     #[doc(hidden)]

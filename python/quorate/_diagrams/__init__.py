@@ -52,7 +52,7 @@ def diagram(request: Json, end_run: Callable[[], None]) -> Json:
     context.scene = scene = _Scenes(condition, request, runs)
 
     def has_evidence() -> Any:
-        is_found = condition._call() is not None
+        is_found = condition.call() is not None
         # Whether a step counts depends on all that one call has read.
         return UNKNOWN if is_found and scene.is_step else is_found
 

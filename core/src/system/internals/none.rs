@@ -111,6 +111,10 @@ impl SearchLog for NoInternals {
         None
     }
 
+    fn is_lone_dynamic_node(&self) -> bool {
+        false
+    }
+
     fn largest_node(&self) -> Option<(&str, usize)> {
         None
     }

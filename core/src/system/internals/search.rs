@@ -125,6 +125,10 @@ pub trait SearchLog: Sync {
     /// The most copies that a message has had in flight, if those are so many that they probably have no bound.
     fn largest_pile(&self) -> Option<usize>;
 
+    /// Whether its code is described at run time, has one node, and has sent no message so far. Every reduction would then
+    /// visit each state of that node.
+    fn is_lone_dynamic_node(&self) -> bool;
+
     /// The name of the node with the most states so far, and their number.
     fn largest_node(&self) -> Option<(&str, usize)>;
 }

@@ -1,0 +1,212 @@
+"""A model of one node gets the same results from batches as from a call for each step."""
+
+import json
+import subprocess
+import textwrap
+from random import Random
+
+from effort import case_count, seeds
+from support import Case
+
+SWITCH = """
+from quorate import _batches, _serve
+_batches.is_possible = lambda: {}
+_expand = _batches.Batches.expand
+def _counted(self, request):
+    answer = _expand(self, request)
+    _serve.sys.stderr.write(f"(a batch of {{len(answer['steps']) // 2}})\\n")
+    return answer
+_batches.Batches.expand = _counted
+"""
+FIELDS = """
+class Machine(Node):
+    a = 0
+    b = durable(0)
+    pair = (0, False)
+    log = []
+    spare = []
+    seen = set()
+    table = {}
+
+    def bump(self, by):
+        self.a = (self.a + by) % 3
+
+    def later(self, by):
+        self.bump(by)
+        if self.a == 1:
+            self.set_timer(self.later, by)
+
+    async def work(self):
+        self.bump(await choose([1, 2]))
+
+    def is_small(self):
+        if self.b:
+            return self.a < 2
+        return len(self.log) < 2
+"""
+GUARDS = [
+    "True",
+    "self.a != 1",
+    "self.is_small()",
+    "all(it < 2 for it in self.seen)",
+    "sum(self.table.values()) < 3",
+]
+OVER = ["range(2)", "range(self.a + 1)", "self.seen | {0}", "sorted(self.table) + [1]"]
+OPTIONS = ["", "", "", ", fair=False", ", fair='each'"]
+PLAIN = [
+    "self.bump(x)",
+    "self.b = (self.b + x) % 2",
+    "self.pair = (x, not self.pair[1])",
+    "self.pair = (x == 1, self.pair[1])",
+    "self.log = self.log[-1:] + [x]",
+    "if len(self.log) < 2: self.log.append(self.a)",
+    "self.log.clear()",
+    "self.seen ^= {x}",
+    "self.table[x] = self.a",
+    "self.table.pop(x, None)",
+    "self.a = max(self.seen, default=self.a)",
+    "self.set_timer(self.later, x)",
+    "self.cancel_timer(self.later, 1)",
+    "self.save()",
+    "self.note(f'with {x}')",
+]
+WITH_TASKS = [
+    "if self.a == 2 and not self.b: self.b = 1; spawn(self.work())",
+    "if self.a == 2 and not self.b: self.b = 1; self.me.bump(1)",
+    "if self.a == 1: self.choose(self.bump, [1, 2])",
+]
+MISTAKES = [
+    "assert self.a < 2 or x == 0",
+    "self.spare = self.log if len(self.seen) > 2 else []",
+    "if self.a == 2: OUTSIDE.append(x)",
+    "if self.a == 2: self.b = 2 ** 70",
+    "self.a = next(iter(self.seen), 0)",
+    "self.log = list(self.table)",
+]
+PROPERTIES = """
+machine = Machine.one()
+OUTSIDE = []
+
+@always
+def short():
+    assert len(machine.log) + len(machine.table) < 4 or machine.a == 0
+
+@always
+def small():
+    return all(it < 3 for it in machine.seen)
+
+@always_step
+def steady():
+    return before(machine).a != 2 or machine.a != 1
+
+@sometimes
+def full():
+    return machine.pair[1] and len(machine.seen) > 1
+
+@leads_to(when=lambda: machine.a == 1)
+def returns():
+    return machine.a == 0
+"""
+
+
+def action(name, guard, over, options, statements):
+    body = "".join(f"        {statement}\n" for statement in statements)
+    decorator = f"@action(when=lambda self: {guard}, over=lambda self: {over}{options})"
+    return f"\n    {decorator}\n    def {name}(self, x):\n{body}"
+
+
+def model(*statements, guard="True"):
+    first = action("first", guard, "range(3)", "", ["self.bump(x)", "self.seen ^= {x}", "self.table[x % 2] = 0"])
+    return FIELDS + first + action("second", "True", "range(2)", "", statements) + PROPERTIES
+
+
+def random_model(random):
+    actions = []
+    for number in range(3):
+        statements = random.sample(PLAIN, 2)
+        statements += [random.choice(rare) for rare in (WITH_TASKS, MISTAKES) if random.random() < 0.1]
+        options = ", times=2" if random.random() < 0.05 else random.choice(OPTIONS)
+        actions.append(action(f"act{number}", random.choice(GUARDS), random.choice(OVER), options, statements))
+    return FIELDS + "".join(actions) + PROPERTIES
+
+
+def without_times(value):
+    if isinstance(value, list):
+        return [without_times(it) for it in value]
+    if not isinstance(value, dict):
+        return value
+    is_measured = ("_us", "bytes", "per_second", "revision")
+    return {key: without_times(it) for key, it in value.items() if not any(word in key for word in is_measured)}
+
+
+class Batches(Case):
+    def search(self, source, options, has_batches):
+        """The report, and the size of each batch."""
+        self.model(source + SWITCH.format(has_batches))
+        command = f"check model.py --keep-going --output json {options}"
+        out, err = self.start(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE).communicate()
+        self.assertIn('"checks"', out, err)
+
+        sizes = [int(it.partition(")")[0]) for it in err.split("(a batch of ")[1:]]
+        return without_times(json.loads(out)["checks"]), sizes
+
+    def compare(self, source, options="--search full --threads 1 --max-depth 6"):
+        single, no_sizes = self.search(source, options, has_batches=False)
+        batched, sizes = self.search(source, options, has_batches=True)
+        self.assertEqual(batched, single, source)
+        self.assertEqual(no_sizes, [])
+        return batched[0], sizes
+
+    def test_random_models_have_the_same_reports(self):
+        for seed in seeds(case_count(4, 40)):
+            random = Random(seed)
+            faults = random.choice(["", "", "--crashes 1"])
+            threads = random.choice([1, 2])
+            self.compare(random_model(random), f"--search full --threads {threads} --max-depth 6 {faults}")
+
+    def test_one_call_has_many_steps(self):
+        report, sizes = self.compare(model("self.log = self.log[-1:] + [x]"), "--search full --threads 1")
+        self.assertGreater(report["statistics"]["distinct"], 100)
+        self.assertGreater(sum(sizes), report["statistics"]["distinct"])
+        self.assertLess(len(sizes) * 10, sum(sizes))
+
+    def test_steps_with_tasks_and_messages_are_the_same(self):
+        self.compare(model(*WITH_TASKS), "--search full --threads 1 --max-depth 4")
+
+    def test_each_mistake_is_reported_in_the_same_words(self):
+        for mistake in MISTAKES:
+            report, _ = self.compare(model(mistake), "--search full --threads 1 --max-depth 4 --property small")
+            self.assertIn("model.py", json.dumps(report), mistake)
+
+    def test_a_guard_that_changes_a_field_is_part_of_each_step(self):
+        self.compare(model("self.log.clear()", guard="len(self.log) > 1 or self.log.append(0) is None"))
+
+    def test_a_failure_that_no_run_has_changes_nothing(self):
+        # The assumption ends each run before the exception, which a batch may reach all the same.
+        source = """
+            class Machine(Node):
+                count = 0
+                is_lost = False
+
+                @action(when=lambda self: self.count < 40)
+                def step(self):
+                    if self.is_lost:
+                        raise ValueError
+                    self.count += 1
+
+                @action(when=lambda self: self.count == 20)
+                def lose(self):
+                    self.is_lost = True
+
+            machine = Machine.one()
+
+            @assumption(given=True)
+            def kept():
+                return not machine.is_lost
+
+            @always
+            def small():
+                return machine.count <= 40
+        """
+        report, _ = self.compare(textwrap.dedent(source), "--search full --threads 1")
+        self.assertEqual((report["properties"][0]["verdict"], report["statistics"]["distinct"]), ("holds", 41))
