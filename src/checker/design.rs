@@ -118,3 +118,20 @@ impl<M: DesignModel> IntoDesign for Design<M> {
         self
     }
 }
+
+/// A condition of a [`Design`] that is true if all its parts are. A counterexample quotes the first part that is false.
+///
+/// ```
+/// let held = 2;
+/// assert_eq!(quorate::all_of![held > 0, held < 2], Err("held < 2"));
+/// ```
+#[macro_export]
+macro_rules! all_of {
+    ($($part:expr),+ $(,)?) => {
+        $(if let false = $part {
+            ::core::result::Result::Err(::core::stringify!($part))
+        } else)+ {
+            ::core::result::Result::Ok(())
+        }
+    };
+}

@@ -48,7 +48,7 @@ mod spawned;
 
 pub use builder::{Quorate, QuorateBuilder, SpawnModel, actor_entry};
 pub use design::{BuildDesign, model_entry};
-pub use quorate_core::foreign::{Design, Fair};
+pub use quorate_core::foreign::{Design, Fair, Truth};
 /// The argument of [`QuorateBuilder::fairness`].
 pub use quorate_core::system::Level as FairnessLevel;
 pub use spawned::QuorateChecker;

@@ -270,7 +270,7 @@ mod actors;
 mod any;
 mod blocked;
 mod caveats;
-mod census;
+pub(crate) mod census;
 mod checkpoint;
 mod declarations;
 #[cfg(feature = "dynamic")]

@@ -7,6 +7,7 @@ use std::time::Instant;
 use super::exploration::{Finding, Limits, StopReason};
 use super::level::Level;
 use super::progress::Progress;
+use crate::memory::Meter;
 use crate::parallel;
 use crate::system::{PropertySet, ShowsIn, TransitionSystem};
 
@@ -51,10 +52,16 @@ pub(super) fn evaluate_everywhere(
     }
 }
 
+/// Whether the test of a design's symmetry has exhausted the memory. It keeps states of the model, which no table counts.
+pub(super) fn has_outgrown(system: &(impl TransitionSystem + ?Sized), memory: &Meter) -> bool {
+    system.internals().representatives.is_some() && memory.is_exhausted()
+}
+
 /// Verifies the reductions. The limit on time counts from now, and only a new interruption ends it at once.
 pub(super) fn confirm(
     system: &(impl TransitionSystem + ?Sized),
     limits: &Limits,
+    memory: &Meter,
     progress: &dyn Progress,
 ) -> Result<(), Unconfirmed> {
     let began = Instant::now();
@@ -66,10 +73,9 @@ pub(super) fn confirm(
         } else if limits.time.is_some_and(|limit| began.elapsed() > limit) {
             Some(if was_interrupted { StopReason::Interrupted } else { StopReason::Time })
         } else {
-            limits
-                .memory_bytes
-                .is_some_and(|limit| is_summed && system.internals().usage.table_bytes() as u64 > limit)
-                .then_some(StopReason::Memory)
+            let exceeds = |limit: u64| system.internals().usage.table_bytes() as u64 > limit;
+            let is_full = is_summed && limits.memory_bytes.is_some_and(exceeds) || has_outgrown(system, memory);
+            is_full.then_some(StopReason::Memory)
         }
     };
     let ended = OnceLock::new();

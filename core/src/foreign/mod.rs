@@ -84,7 +84,7 @@ mod timers;
 pub use self::actors::{SharedActor, SharedHistory};
 pub use self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor};
 pub use self::clustered::{ActorEntry, Boundary, ClusteredModel, DeclaredReads};
-pub use self::design::{Design, DesignEntry, DesignModel, Fair};
+pub use self::design::{Design, DesignEntry, DesignModel, Fair, Truth};
 pub use self::opaque::StaterightModel;
 pub use self::replay::Replay;
 pub use self::route::Route;

@@ -1,6 +1,6 @@
 //! The states and actions of a model as plain data. Stateright asks for no `Serialize`, so they are read from `Debug`.
 
-use std::fmt::Debug;
+use std::fmt::{self, Debug, Write};
 
 use stateright::Model;
 
@@ -51,6 +51,24 @@ pub(super) trait Presenter<M: Model>: Send + Sync {
 /// The `Debug` text, with hash sets and hash maps in order.
 pub(super) fn text_of(value: &dyn Debug) -> String {
     canonical(&format!("{value:?}"), &[])
+}
+
+/// The [text](text_of) of a value, if it has at most `bytes_max` bytes. A longer one is not written to its end.
+pub(super) fn short_text_of(value: &dyn Debug, bytes_max: usize) -> Option<String> {
+    struct Bounded {
+        text: String,
+        bytes_max: usize,
+    }
+    impl Write for Bounded {
+        fn write_str(&mut self, more: &str) -> fmt::Result {
+            self.text.push_str(more);
+            if self.text.len() <= self.bytes_max { Ok(()) } else { Err(fmt::Error) }
+        }
+    }
+
+    let mut bounded = Bounded { text: String::new(), bytes_max };
+    write!(bounded, "{value:?}").ok()?;
+    Some(canonical(&bounded.text, &[]))
 }
 
 pub(super) fn value_of(value: &dyn Debug) -> Value {

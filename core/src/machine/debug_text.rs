@@ -1,10 +1,16 @@
 //! The structure of `Debug` texts: structs, tuples, lists, maps and sets. Any other text is kept as it is.
 
+use std::borrow::Cow;
+
 use crate::sort::Arrange;
 use crate::system::{Payload, Value};
 
 /// Deeper groups are shown as text, so that no text overflows the stack.
 const DEPTH_MAX: usize = 100;
+/// [`abridged_value`] shows a text of this length in full. A value takes some twenty times the memory of its text.
+pub(crate) const WHOLE_BYTES_MAX: usize = 1 << 16;
+/// Of a longer text it shows the items, if there are at most so many, as in a struct.
+const ABRIDGED_ITEMS_MAX: usize = 64;
 
 /// A text that is a name, which may be empty, and items between brackets.
 struct Group<'a> {
@@ -147,6 +153,30 @@ pub(super) fn hides_fields(text: &str) -> bool {
 /// The value that a `Debug` text shows, for reports.
 pub(crate) fn debug_value(text: &str) -> Value {
     value_of(text, 0)
+}
+
+/// Like [`debug_value`], with a size and a checksum in the place of each very long list, map or string.
+pub(crate) fn abridged_value(text: &str) -> Value {
+    debug_value(&abridged(text, 0))
+}
+
+fn abridged(text: &str, depth: usize) -> Cow<'_, str> {
+    if text.len() <= WHOLE_BYTES_MAX {
+        return text.into();
+    }
+    if let Some((key, value)) = split_at(text, b':').filter(|_| (1..DEPTH_MAX).contains(&depth)) {
+        return format!("{}: {}", abridged(key, depth + 1), abridged(value, depth + 1)).into();
+    }
+
+    let size = match Group::of(text) {
+        Some(Group { start, items, end }) if items.len() <= ABRIDGED_ITEMS_MAX && depth < DEPTH_MAX => {
+            let items = Vec::from_iter(items.iter().map(|item| abridged(item, depth + 1)));
+            return [start, &items.join(", "), end].concat().into();
+        }
+        Some(group) => format!("{} items", group.items.len()),
+        None => format!("{} bytes", text.len()),
+    };
+    format!("<{size} with checksum {:08x}>", crc32fast::hash(text.as_bytes())).into()
 }
 
 fn value_of(text: &str, depth: usize) -> Value {

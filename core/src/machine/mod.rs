@@ -67,7 +67,7 @@ use std::collections::BTreeSet;
 use stateright::actor::Id;
 
 pub use self::actor::RealNode;
-pub(crate) use self::debug_text::{canonical, debug_value};
+pub(crate) use self::debug_text::{WHOLE_BYTES_MAX, abridged_value, canonical, debug_value};
 pub use self::dump::{Dump, Observe, SerdeDump};
 pub use self::generator::Generator;
 pub use self::io::Io;

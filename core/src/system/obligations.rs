@@ -123,7 +123,7 @@ impl Obligations {
         let own_as_deadline = (level == Level::Strong).then_some(instance);
         let weak = renewed.chain(own_as_deadline).map(|instance| Obligation { instance, level: Level::Weak });
 
-        weak.filter(|obligation| self.owed.contains(obligation)).chain(own)
+        weak.filter(|obligation| self.owed.binary_search(obligation).is_ok()).chain(own)
     }
 }
 

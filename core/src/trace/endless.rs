@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use rustc_hash::FxHashMap;
+
 use super::{Ending, How, Kept};
 use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
@@ -249,6 +251,11 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
     };
     let states: Vec<_> = (from..path.steps.len()).map(of_state).collect();
     let owed: BTreeSet<_> = states.iter().flat_map(|(_, obligations)| obligations.owed()).copied().collect();
+    let mut first_taken = FxHashMap::default();
+    for (at, obligations) in &states {
+        first_taken.entry(obligations.taken_by()[path.steps[*at]]).or_insert(*at);
+    }
+
     let mut kept = Vec::new();
     for obligation @ Obligation { instance, level } in owed {
         let Some(class) = FairClass::of(instance.kind) else { continue };
@@ -260,19 +267,20 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
         };
         let name = system.internals().classes.map(|classes| classes.name(instance)).or_else(by_action);
         let what = name.unwrap_or_else(|| format!("a {} beyond what is explored", instance.kind.word()));
-        let taken = states.iter().find(|(at, it)| it.taken_by()[path.steps[*at]] == instance);
-        let renewed = states.iter().find(|(at, it)| it.met_by(path.steps[*at]).any(|met| met == obligation));
-        let disabled = states.iter().find(|(_, it)| !it.owed().contains(&obligation));
-        let (what, how) = match (taken, disabled, renewed) {
-            (Some((at, _)), ..) => (what, How::Taken { step: at + 1 }),
-            (_, Some(_), _) if level == Level::Strong => {
+        let renewed = || states.iter().find(|(at, it)| it.met_by(path.steps[*at]).any(|met| met == obligation));
+        let disabled = states.iter().find(|(_, it)| it.owed().binary_search(&obligation).is_err());
+        let (what, how) = match (first_taken.get(&instance), disabled) {
+            (Some(at), _) => (what, How::Taken { step: at + 1 }),
+            (_, Some(_)) if level == Level::Strong => {
                 return Err(format!("the loop is not fair: {what} is possible infinitely often"));
             }
             // The event that sets it again is no step of the loop.
-            (_, Some((_, it)), _) if it.is_postponed(instance) => continue,
-            (_, Some((at, _)), _) => (what, How::Impossible { after: *at }),
-            (.., Some((at, _))) => (format!("the renewal of {what}"), How::Taken { step: at + 1 }),
-            (None, None, None) => return Err(format!("the loop is not fair: {what} is possible throughout")),
+            (_, Some((_, it))) if it.is_postponed(instance) => continue,
+            (_, Some((at, _))) => (what, How::Impossible { after: *at }),
+            (None, None) => match renewed() {
+                Some((at, _)) => (format!("the renewal of {what}"), How::Taken { step: at + 1 }),
+                None => return Err(format!("the loop is not fair: {what} is possible throughout")),
+            },
         };
         kept.push(Kept { class, level, what, how });
     }

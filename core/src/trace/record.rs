@@ -1,5 +1,10 @@
 //! From a path through a system to a trace.
 
+use std::borrow::Borrow;
+use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
+
 use super::written::Written;
 use super::{Change, FORMAT, Outcome, Part, Step, Trace, VERSION, endless};
 use crate::cluster::Instance;
@@ -14,12 +19,38 @@ impl Trace {
     /// # Panics
     /// If the property has no finding there, or `path` is not a path of `system`.
     pub fn of(system: &dyn Explain, path: &Path, instance: &Instance, property_ix: usize) -> Self {
+        Self::within(system, path, instance, property_ix, &|_| true).expect("there are no limits")
+    }
+
+    /// Like [`of`](Self::of). After each step, `may_continue` gets an estimate of the bytes so far. Returns `None` if it
+    /// says no.
+    ///
+    /// # Panics
+    /// As [`of`](Self::of).
+    #[doc(hidden)]
+    pub fn within(
+        system: &dyn Explain,
+        path: &Path,
+        instance: &Instance,
+        property_ix: usize,
+        may_continue: &dyn Fn(usize) -> bool,
+    ) -> Option<Self> {
         let card = &system.properties()[property_ix];
         let evidence = endless::evidence(system, path, property_ix);
         let evidence = evidence.expect("the path leads to a finding");
         let ending = endless::ending(system, path).expect("the path has a valid ending");
-        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
-        Self {
+
+        let mut steps = Vec::new();
+        let mut bytes = 0;
+        for step in steps_through(system, path, snapshots(system, path), instance) {
+            bytes += step.bytes();
+            steps.push(step);
+            if !may_continue(bytes) {
+                return None;
+            }
+        }
+
+        Some(Self {
             format: FORMAT.to_owned(),
             version: VERSION,
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
@@ -29,13 +60,28 @@ impl Trace {
             verdict: Outcome::of(card.kind),
             claim: card.about.clone(),
             evidence: evidence.sentence,
-            steps: steps(system, path, &snapshots, instance),
-            start: snapshots[0].clone().written(),
+            steps,
+            start: system.snapshot(&path.states[0]).written(),
             ending: ending.written(),
             no_return: None,
             contrast: None,
-        }
+        })
     }
+}
+
+impl Step {
+    /// An estimate of its memory.
+    fn bytes(&self) -> usize {
+        let changed = self.changes.iter().flat_map(|change| change.before.iter().chain(&change.after));
+        let messages = self.sent.iter().chain(&self.lost).map(|flight| &flight.message);
+        let values: usize = changed.chain(messages).map(Value::bytes).sum();
+        size_of::<Self>() + size_of_val(&*self.changes) + values
+    }
+}
+
+/// The states of a path. Each is computed when it is needed, because all together may not fit the memory.
+pub(super) fn snapshots(system: &dyn Explain, path: &Path) -> impl Iterator<Item = Snapshot> {
+    path.states.iter().map(|state| system.snapshot(state))
 }
 
 /// Records the steps of any path, normalised through JSON. `snapshots` are its states.
@@ -43,12 +89,27 @@ impl Trace {
 /// # Panics
 /// If `path` is not a path of `system`, or there is not one snapshot for each of its states.
 pub fn steps(system: &dyn Explain, path: &Path, snapshots: &[Snapshot], instance: &Instance) -> Vec<Step> {
+    steps_through(system, path, snapshots.iter(), instance).collect()
+}
+
+/// Like [`steps`], with only two snapshots at a time.
+pub(super) fn steps_through(
+    system: &dyn Explain,
+    path: &Path,
+    mut snapshots: impl Iterator<Item: Borrow<Snapshot>>,
+    instance: &Instance,
+) -> impl Iterator<Item = Step> {
     let keeps_delivered = instance.environment.keeps_delivered();
-    let step = |(step_ix, action_ix): (usize, &usize)| {
-        let action = system.action(&path.states[step_ix], *action_ix);
-        step_between(action, &snapshots[step_ix], &snapshots[step_ix + 1], keeps_delivered).written()
-    };
-    path.steps.iter().enumerate().map(step).collect()
+    let mut next_snapshot = move || snapshots.next().expect("each state has a snapshot");
+    let mut before = next_snapshot();
+
+    path.states.iter().zip(&path.steps).map(move |(state, action_ix)| {
+        let action = system.action(state, *action_ix);
+        let after = next_snapshot();
+        let step = step_between(action, before.borrow(), after.borrow(), keeps_delivered).written();
+        before = after;
+        step
+    })
 }
 
 /// The step that leads from one state to another by this action.
@@ -74,13 +135,17 @@ fn taken_out(action: &Action, keeps_delivered: bool) -> Option<InFlight> {
 }
 
 /// The multiset difference `these - those`, in the order of `these`.
-fn surplus<T: Clone + PartialEq>(these: &[T], those: &[T]) -> Vec<T> {
-    let mut rest = those.to_vec();
+fn surplus<T: Clone + Eq + Hash>(these: &[T], those: &[T]) -> Vec<T> {
+    let mut unmatched: FxHashMap<&T, usize> = FxHashMap::default();
+    for one in those {
+        *unmatched.entry(one).or_default() += 1;
+    }
+
     let mut more = Vec::new();
     for one in these {
-        match rest.iter().position(|other| other == one) {
-            Some(ix) => drop(rest.swap_remove(ix)),
-            None => more.push(one.clone()),
+        match unmatched.get_mut(one) {
+            Some(count @ 1..) => *count -= 1,
+            Some(_) | None => more.push(one.clone()),
         }
     }
     more

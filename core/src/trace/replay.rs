@@ -84,16 +84,15 @@ pub fn replay(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Replay
 pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Replay, Option<Path>) {
     let initial = system.initial();
     let recorded = json(&comparable_start(system, trace.start.clone()));
-    let is_start = |state: &State| {
-        system
-            .report_internals()
-            .former
-            .former_snapshot(state)
-            .into_iter()
-            .chain([system.snapshot(state)])
-            .any(|it| json(&comparable_start(system, it)) == recorded)
-    };
-    let (starts, others): (Vec<State>, Vec<State>) = initial.into_iter().partition(is_start);
+    let is_start = |snapshot: Snapshot| json(&comparable_start(system, snapshot)) == recorded;
+    let (mut starts, others): (Vec<State>, Vec<State>) =
+        initial.into_iter().partition(|state| is_start(system.snapshot(state)));
+    // A former description may be expensive.
+    if starts.is_empty() {
+        let former = system.report_internals().former;
+        starts.extend(others.iter().filter(|state| former.former_snapshot(state).is_some_and(is_start)).cloned());
+    }
+
     let ending = trace.ending.as_ref().map_or(engine::Ending::Found, Ending::of_path);
     let start = |state| Path { states: vec![state], steps: Vec::new(), ending };
     let mut here: Vec<Path> = starts.into_iter().map(start).collect();

@@ -10,6 +10,8 @@
 //! Almost any message can derail a run: a server that votes first does not become a candidate. So it must stay the
 //! same run: all steps are possible, and at most one message is different.
 
+use std::collections::BTreeSet;
+
 use quorate_core::system::{Action, Explain, InFlight, ShowsIn, StepKind};
 use quorate_core::trace::{Labels, Outcome, Trace, Written};
 
@@ -51,7 +53,7 @@ impl LateMessage {
 
 /// The messages that are sent, and never delivered or lost.
 fn undelivered(trace: &Trace) -> Vec<InFlight> {
-    let mut ended = Vec::new();
+    let mut ended = BTreeSet::new();
     for step in &trace.steps {
         let action = if let Action::CrashWithin { step, .. } = &step.action { step } else { &step.action };
         ended.extend(message_of(action));

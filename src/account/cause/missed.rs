@@ -4,7 +4,7 @@
 //! that participant waits for. So the run is [replayed](super::rerun) without its faults, and continued until it reaches
 //! the goal. In that run the participant gets `Commit`, which is a *missed* message.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use quorate_core::system::{Action, Explain, InFlight, StepKind};
 use quorate_core::trace::{Labels, Trace};
@@ -23,7 +23,8 @@ pub(crate) fn missed_messages(system: &dyn Explain, trace: &Trace, labels: &Labe
 
     let missed = ask(system, trace, |mut rerun| {
         let taken = faultless_run(&mut rerun, &is_fault)?;
-        let added = taken.iter().filter(|action| action.kind() == StepKind::Deliver && !rerun.actions.contains(action));
+        let own = BTreeSet::from_iter(&rerun.actions);
+        let added = taken.iter().filter(|action| action.kind() == StepKind::Deliver && !own.contains(action));
         Some(added.filter_map(message_of).collect())
     });
     missed.unwrap_or_default()

@@ -351,6 +351,21 @@ mod tests {
     }
 
     #[test]
+    fn walks_never_take_the_place_of_the_full_search() {
+        let jobs = [job("raft", "five")];
+        let board = Board::new(&jobs, Default::default());
+        let check = board.watch(0, None);
+        let statistics = Statistics { distinct: 20, generated: 90, depth: 3, ..Statistics::default() };
+        check.tick(&statistics, 0);
+        check.activity(Activity { method: Method::Walks, stage: Stage::Searching, statistics, queued: 0 });
+
+        for turn in 0..2 {
+            let line = line(&board, 99, 70, turn, 0).unwrap();
+            assert!(line.contains("full search: 20 distinct") && line.contains("depth 3"), "{line}");
+        }
+    }
+
+    #[test]
     fn the_liveness_of_a_reduction_counts_only_its_own_work() {
         let jobs = [job("raft", "five")];
         let board = Board::new(&jobs, Default::default());

@@ -10,6 +10,8 @@ use crate::text::visible::visible;
 
 /// Further lines of one step are counted.
 const LINES_MAX: usize = 40;
+/// A run with more steps is first repeated as a whole.
+const LONG_STEPS: usize = 100;
 
 /// The output of the handlers of one run. Both parts are empty if its model prints nothing.
 #[derive(Default)]
@@ -53,10 +55,18 @@ impl Prints {
         let labeller = system.report_internals().notes.labeller()?;
 
         let start = capture(&|| trace.start.nodes.iter().for_each(|node| labeller.repeat_start(&node.name)));
-        let steps = path.states.windows(2).zip(&path.steps).map(|(states, index)| {
-            let repetition = labeller.repetition(&system.action(&states[0], *index), &states[0], &states[1]);
-            repetition.map(|repeat| capture(&*repeat)).unwrap_or_default()
-        });
+        let repetitions = || {
+            let steps = path.states.windows(2).zip(&path.steps);
+            steps.map(|(states, index)| labeller.repetition(&system.action(&states[0], *index), &states[0], &states[1]))
+        };
+
+        // A capture takes several system calls, and most long runs print nothing.
+        if path.steps.len() > LONG_STEPS && capture(&|| repetitions().flatten().for_each(|repeat| repeat())).is_empty()
+        {
+            return Some(Self { start, steps: Vec::new() });
+        }
+
+        let steps = repetitions().map(|repetition| repetition.map(|repeat| capture(&*repeat)).unwrap_or_default());
         Some(Self { start, steps: steps.collect() })
     }
 }

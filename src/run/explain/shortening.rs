@@ -18,7 +18,7 @@ use quorate_core::system::{PropertySet, ShowsIn};
 use quorate_core::trace::{Bounds, breakdown, without_needless_faults};
 
 use crate::run::result::{CheckConclusion, CheckOutcome, by_importance};
-use crate::run::search::{ReplayedRun, Search, step_work, traces_of};
+use crate::run::search::{ReplayedRun, Search, step_work};
 use crate::run::trial::{Purpose, RunLimits, Trial, TrialResult, supervised};
 use crate::spec::{CheckRequest, Expected};
 
@@ -33,8 +33,11 @@ pub(in crate::run) fn simplify(search: &Search<'_>, outcome: &mut CheckOutcome, 
         return;
     }
 
+    let limits = RunLimits::within(search);
+    let found = runs.to_vec();
     shorten(search, outcome, runs);
-    remove_needless_faults(search.check, search.entry, RunLimits::within(search), outcome, runs);
+    remove_needless_faults(search.check, search.entry, limits, outcome, runs);
+    record_changed(search.check, limits, outcome, runs, found);
 }
 
 /// Removes the needless faults from the counterexamples of a trial that a report will show.
@@ -43,7 +46,29 @@ pub(in crate::run) fn simplify_findings(tried: &mut TrialResult, entry: &dyn Ent
     if let CheckConclusion::Searched(outcome) = &mut checked.conclusion
         && !unexpected(outcome).is_empty()
     {
+        let found = runs.clone();
         *work += remove_needless_faults(&checked.check, entry, run, outcome, runs);
+        record_changed(&checked.check, run, outcome, runs, found);
+    }
+}
+
+/// Makes a new trace of each run that differs from the one that was `found`. A run whose trace exceeds the limits is undone.
+fn record_changed(
+    check: &CheckRequest,
+    limits: RunLimits<'_>,
+    outcome: &mut CheckOutcome,
+    runs: &mut [ReplayedRun],
+    found: Vec<ReplayedRun>,
+) {
+    for (property_ix, (run, found)) in runs.iter_mut().zip(found).enumerate() {
+        if run.is_same_as(&found) {
+            continue;
+        }
+
+        match run.trace(check, property_ix, limits) {
+            Ok(trace) => outcome.traces[property_ix] = trace,
+            Err(_) => *run = found,
+        }
     }
 }
 
@@ -113,7 +138,7 @@ fn shortest_runs(
 }
 
 /// Replaces the path of each unexpected violation by one with fewer faults, where there is one, and notes if it is longer.
-/// Then it makes the traces of all runs again. Returns its work.
+/// Returns its work.
 fn remove_needless_faults(
     check: &CheckRequest,
     entry: &dyn Entry,
@@ -143,7 +168,5 @@ fn remove_needless_faults(
         }
         run.path = Some(simpler);
     }
-
-    outcome.traces = traces_of(runs);
     work
 }

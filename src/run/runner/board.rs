@@ -5,7 +5,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
-use quorate_core::engine::{Activity, Frontier, Phase, Progress, Stage, Statistics};
+use quorate_core::engine::{Activity, Frontier, Method, Phase, Progress, Stage, Statistics};
 use quorate_core::running::{self, Call};
 use quorate_core::sort::Arrange;
 
@@ -105,9 +105,11 @@ impl Live {
         self.replayed.clone()
     }
 
-    /// The search to show, unless that is the full one. Searches that run side by side take turns.
+    /// The search to show, unless that is the full one. Searches that run side by side take turns. Walks have no turn
+    /// beside the full search, because their steps do not say how far a check is.
     pub(crate) fn activity(&self, turn: u64) -> Option<&Activity> {
-        let others = self.others.iter().map(|(activity, heard)| (Some(activity), *heard));
+        let others = self.others.iter().filter(|(other, _)| other.method != Method::Walks || self.ticked.is_none());
+        let others = others.map(|(activity, heard)| (Some(activity), *heard));
         let all = self.ticked.map(|heard| (None, heard)).into_iter().chain(others);
         let active: Vec<_> = all.filter(|(_, heard)| self.heard - *heard < ACTIVE_FOR).collect();
         active[(turn as usize).checked_rem(active.len())?].0.filter(|_| self.phase != Phase::Explaining)

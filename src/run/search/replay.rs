@@ -5,9 +5,11 @@
 //!
 //! 1. The steps are replayed on the *unreduced* system, the model without the check's reductions.
 //! 2. If the run ends in a *refusal*, where the model needs what the tool lacks, the check ends without verdicts.
-//! 3. The path becomes a trace, which records its instance, so that a user can replay it.
+//! 3. The path becomes a trace, which records its instance, so that a user can replay it. If that exceeds the limits of the
+//!    check, the violation is reported without its run.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use quorate_core::cluster::Instance;
 use quorate_core::engine::{Method, Path};
@@ -19,6 +21,25 @@ use quorate_core::trace::{Trace, in_whole, until_stuck};
 
 use super::setup::Search;
 use crate::run::result::{CheckConclusion, CheckOutcome, Unsupported};
+use crate::run::trial::RunLimits;
+use crate::spec::CheckRequest;
+use crate::text::visible::visible;
+
+/// Recording a run may take this long even after a signal, or at the limit on time.
+const RECORDING_TIME: Duration = Duration::from_secs(5);
+/// A trace may take this fraction of the limit on memory. Reports make several copies of it.
+const TRACE_MEMORY_DIVISOR: u64 = 8;
+/// It may take this much under any limit.
+const TRACE_BYTES_MIN: u64 = 16 << 20;
+
+/// Why a run has no trace.
+#[derive(Debug, thiserror::Error)]
+pub(in crate::run) enum TooLarge {
+    #[error("it needs more memory than the limit allows; raise --memory")]
+    Memory,
+    #[error("a signal or the limit on time has ended its recording")]
+    Time,
+}
 
 /// The path to the finding of one property, if one was recorded, and the unreduced system to which it belongs.
 #[derive(Clone)]
@@ -57,13 +78,14 @@ pub(in crate::run) fn replay(
         return Err(CheckConclusion::Unsupported(Box::new(unsupported)));
     }
 
-    outcome.traces = traces_of(&runs);
+    outcome.traces = Vec::from_iter(runs.iter().enumerate().map(|(property_ix, run)| {
+        let name = &outcome.properties[property_ix].name;
+        run.trace(check, property_ix, RunLimits::within(search)).unwrap_or_else(|too_large| {
+            search.progress.note(format!("the run for {} is not shown: {too_large}", visible(name)));
+            None
+        })
+    }));
     Ok(runs)
-}
-
-/// The trace of each run that has a path. Both lists are indexed by property.
-pub(in crate::run) fn traces_of(runs: &[ReplayedRun]) -> Vec<Option<Trace>> {
-    runs.iter().enumerate().map(|(property_ix, run)| run.trace(property_ix)).collect()
 }
 
 /// Gives each finding of a check a path in an unreduced system.
@@ -119,9 +141,33 @@ impl ReplayedRun {
         self.path.as_ref().map_or(0, |path| path.steps.len() as u32)
     }
 
+    /// Whether both have the same path in the same system.
+    pub(in crate::run) fn is_same_as(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.system, &other.system) && self.path == other.path
+    }
+
     /// The trace of the path, if there is one.
-    fn trace(&self, property_ix: usize) -> Option<Trace> {
-        Some(Trace::of(&*self.system, self.path.as_ref()?, &self.instance, property_ix))
+    ///
+    /// # Errors
+    /// If it exceeds the limits. A check that expects a shape of the trace cannot do without it, and has none.
+    pub(in crate::run) fn trace(
+        &self,
+        check: &CheckRequest,
+        property_ix: usize,
+        limits: RunLimits<'_>,
+    ) -> Result<Option<Trace>, TooLarge> {
+        let Some(path) = &self.path else { return Ok(None) };
+        let is_needed = check.shapes.contains_key(&self.system.properties()[property_ix].name);
+
+        let started = Instant::now();
+        let is_late = || started.elapsed() > RECORDING_TIME && limits.is_cut();
+        let bytes_max = limits.memory_bytes.map_or(u64::MAX, |limit| TRACE_BYTES_MIN.max(limit / TRACE_MEMORY_DIVISOR));
+        let may_continue = |bytes: usize| is_needed || bytes as u64 <= bytes_max && !is_late();
+
+        match Trace::within(&*self.system, path, &self.instance, property_ix, &may_continue) {
+            Some(trace) => Ok(Some(trace)),
+            None => Err(if is_late() { TooLarge::Time } else { TooLarge::Memory }),
+        }
     }
 
     /// The refusal that is behind the violation of a property, if there is one. `of_search` is that of the first

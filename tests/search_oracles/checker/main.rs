@@ -16,6 +16,7 @@ mod graphs;
 #[allow(dead_code, reason = "it is a program")]
 #[path = "../../../benches/tlc/in_sync.rs"]
 mod in_sync;
+mod large;
 mod oracle;
 mod ordinary;
 mod random;

@@ -17,7 +17,7 @@ pub(super) fn magnitudes(graphs: &NodeGraphs, node: usize, kind: Kind, number: u
         Kind::Storage => tally.add_fields(&saved_name(role(graphs, node)), &for_readers(graphs, node, value), false),
         _ => tally.add_fields(role(graphs, node), &for_readers(graphs, node, value), false),
     }
-    tally.into_magnitudes().collect()
+    tally.magnitudes().map(|(name, magnitude)| (name.to_owned(), magnitude)).collect()
 }
 
 pub(super) fn saved_name(name: &str) -> String {

@@ -19,7 +19,7 @@ use crate::rng::WalkRng;
 use crate::system::{Census, Successors, TransitionSystem, Variety, Word};
 
 /// A field that has grown so often has no bound that a search could reach.
-const RISES_MAX: usize = 20;
+pub(crate) const RISES_MAX: usize = 20;
 /// It is taken to be bounded after so many walks in a row that do not make it larger.
 const FAILURES_MAX: usize = 40;
 const WALK_STEPS: usize = 60;
@@ -64,7 +64,18 @@ pub(crate) fn drop_bounded(
     census: &mut Census,
     has_time: &dyn Fn() -> bool,
 ) {
-    let mut climber = Climber { system, words, has_time, summit: None, known: FxHashMap::default() };
+    let mut magnitudes = Magnitudes { words, known: FxHashMap::default() };
+    drop_bounded_by(system, &mut |state, name| magnitudes.of(state, name), census, has_time);
+}
+
+/// Like [`drop_bounded`], for any system. `magnitude` measures the field with a name in a state.
+pub(crate) fn drop_bounded_by(
+    system: &dyn TransitionSystem,
+    magnitude: &mut dyn FnMut(&[Word], &str) -> u64,
+    census: &mut Census,
+    has_time: &dyn Fn() -> bool,
+) {
+    let mut climber = Climber { system, magnitude, has_time, summit: None };
     let Census { growing, rising, .. } = census;
     let bounded =
         Vec::from_iter(growing.extract_if(.., |it| !rising.contains(&it.name) && climber.is_bounded(&it.name)));
@@ -75,12 +86,10 @@ pub(crate) fn drop_bounded(
 
 struct Climber<'a> {
     system: &'a dyn TransitionSystem,
-    words: &'a Words,
+    magnitude: &'a mut dyn FnMut(&[Word], &str) -> u64,
     has_time: &'a dyn Fn() -> bool,
     /// The last state from which an unbounded field has risen.
     summit: Option<Box<[Word]>>,
-    /// By node and value: the magnitude of each of its fields.
-    known: FxHashMap<(usize, Kind, u32), BTreeMap<String, u64>>,
 }
 
 impl Climber<'_> {
@@ -106,7 +115,7 @@ impl Climber<'_> {
                 let Some(successor) = successors.iter().nth(rng.below(successors.len().max(1))) else { break };
                 let before = state.clone();
                 successor.apply(&mut state);
-                let magnitude = self.magnitude(&state, name);
+                let magnitude = (self.magnitude)(&state, name);
                 if magnitude > largest {
                     largest = magnitude;
                     records.push(before);
@@ -124,7 +133,7 @@ impl Climber<'_> {
         let mut successors = Successors::default();
         for mut state in std::iter::repeat_n(summit, SUMMIT_WALKS) {
             for _ in 0..WALK_STEPS {
-                if !(self.has_time)() || self.magnitude(&state, name) > largest {
+                if !(self.has_time)() || (self.magnitude)(&state, name) > largest {
                     return true;
                 }
                 self.system.successors(&state, &mut successors);
@@ -134,8 +143,17 @@ impl Climber<'_> {
         }
         false
     }
+}
 
-    fn magnitude(&mut self, state: &[Word], name: &str) -> u64 {
+/// Measures the fields of a cluster.
+struct Magnitudes<'a> {
+    words: &'a Words,
+    /// By node and value: the magnitude of each of its fields.
+    known: FxHashMap<(usize, Kind, u32), BTreeMap<String, u64>>,
+}
+
+impl Magnitudes<'_> {
+    fn of(&mut self, state: &[Word], name: &str) -> u64 {
         let graphs = self.words.graphs();
         let world = self.words.world(state);
         let mut values = vec![(0, Kind::History, world.history)];

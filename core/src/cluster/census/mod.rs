@@ -22,6 +22,9 @@ mod size;
 mod tally;
 
 pub(super) use growth::drop_bounded;
+pub(crate) use growth::{RISES_MAX, drop_bounded_by};
 pub(super) use levels::Levels;
 pub(super) use oversights::oversights;
 pub(super) use size::census;
+pub(crate) use size::{growing, largest};
+pub(crate) use tally::{Tally, magnitude};

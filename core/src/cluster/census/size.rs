@@ -31,10 +31,7 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
     let graphs = words.graphs();
     let fields = fields(graphs, &last, &earlier);
     let messages = messages(graphs, &last, &earlier);
-    let mut growing: Vec<Variety> =
-        fields.iter().chain(&messages).filter(|it| it.is_growing && it.values > 1).cloned().collect();
-    growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
-    growing.truncate(LISTED_MAX);
+    let growing = growing(fields.iter().chain(&messages));
     let [only_facts, only_saves] = idle_deliveries(graphs, &last).map(largest);
     // There each delivery counts as a fact, whatever the recorders do with it.
     let only_facts = if graphs.behaviour().outline().has_stateright_conditions { Vec::new() } else { only_facts };
@@ -93,7 +90,16 @@ fn whole_readers(graphs: &NodeGraphs, last: &Sizes) -> Vec<WholeReader> {
     (0..outline.properties.len()).filter_map(reader).collect()
 }
 
-fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
+/// Those that grow, with the numbers first.
+pub(crate) fn growing<'a>(all: impl IntoIterator<Item = &'a Variety>) -> Vec<Variety> {
+    let mut growing = Vec::from_iter(all.into_iter().filter(|it| it.is_growing && it.values > 1).cloned());
+    growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
+    growing.truncate(LISTED_MAX);
+    growing
+}
+
+/// Those with the most values.
+pub(crate) fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
     all.arrange_by_key(|it| Reverse(it.values));
     all.truncate(LISTED_MAX);
     all

@@ -24,7 +24,7 @@ pub(super) fn kind_of(value: &Value) -> String {
 }
 
 /// A measure that has a bound exactly if the number of values has one: numbers, lengths and nesting all add to it.
-fn magnitude(value: &Value) -> u64 {
+pub(crate) fn magnitude(value: &Value) -> u64 {
     let of_parts = |parts: &mut dyn Iterator<Item = &Value>| {
         let (count, largest) = parts.fold((0, 0), |(count, largest), part| (count + 1, magnitude(part).max(largest)));
         largest.saturating_add(count)
@@ -55,10 +55,10 @@ struct Values {
 }
 
 #[derive(Default)]
-pub(super) struct Tally(BTreeMap<String, Values>);
+pub(crate) struct Tally(BTreeMap<String, Values>);
 
 impl Tally {
-    pub(super) fn add(&mut self, name: &str, value: &Value, is_late: bool) {
+    pub(crate) fn add(&mut self, name: &str, value: &Value, is_late: bool) {
         if !self.0.contains_key(name) {
             self.0.insert(name.to_owned(), Values::default());
         }
@@ -97,11 +97,12 @@ impl Tally {
         self.0.contains_key(name)
     }
 
-    pub(super) fn into_magnitudes(self) -> impl Iterator<Item = (String, u64)> {
-        self.0.into_iter().map(|(name, values)| (name, values.magnitude))
+    /// The largest [`magnitude`] of each name.
+    pub(crate) fn magnitudes(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.0.iter().map(|(name, values)| (name.as_str(), values.magnitude))
     }
 
-    pub(super) fn into_varieties(self) -> impl Iterator<Item = Variety> {
+    pub(crate) fn into_varieties(self) -> impl Iterator<Item = Variety> {
         self.0.into_iter().map(|(name, values)| Variety {
             name,
             values: values.is_late.len() as u64,

@@ -32,6 +32,8 @@ use crate::system::{Fairness, Level, Obligation};
 
 /// Node budget for all loop searches at one depth.
 const NODES_MAX: usize = 200_000;
+/// Node budget for a better counterexample than the first. Without it, each state of a long loop would walk that loop.
+pub(super) const NODES_IN_ALL_MAX: usize = 10 * NODES_MAX;
 /// Minimum node budget for one loop search.
 const NODES_OF_LOOP_MIN: usize = 200;
 
@@ -106,12 +108,20 @@ impl<'a> Basin<'a> {
     }
 
     /// The length of the shortest loop through `base`, if it is less than `below` and is found within the node budget.
-    pub(super) fn shortest(&self, base: StateIx, below: usize, node_count_max: usize) -> Option<usize> {
+    /// Adds the nodes that it visits to `spent`.
+    pub(super) fn shortest(
+        &self,
+        base: StateIx,
+        below: usize,
+        node_count_max: usize,
+        spent: &mut usize,
+    ) -> Option<usize> {
         let tour = Tour::new(self, base)?;
         let mut layers = Layers::new(&tour, vec![tour.start]);
 
         // Each layer has the paths that are one step longer, so the first that is home is a shortest one.
         while layers.depth() + 1 < below && layers.node_count() <= node_count_max && layers.advance() {
+            *spent += layers.last().len();
             if layers.last().iter().any(|node| tour.is_home(*node)) {
                 return Some(layers.depth());
             }
@@ -142,8 +152,9 @@ impl<'a> Basin<'a> {
         needed.retain(|need| !self.meets(*need, base, &[], &mut scratch));
 
         while !needed.is_empty() {
+            let earlier_count = way.steps.len();
             self.extend_way(&mut way, &Errand { basin: self, needed: &needed, home: None });
-            for (from, step) in way.nodes.iter().zip(&way.steps) {
+            for (from, step) in way.nodes.iter().zip(&way.steps).skip(earlier_count) {
                 self.graph.expand_under(*from, self.fairness, &mut scratch);
                 let met: Vec<_> = scratch.obligations.met_by(*step).collect();
                 let target = scratch.targets[*step];
@@ -211,7 +222,7 @@ impl<'a> Basin<'a> {
                     return true;
                 }
                 self.graph.load_obligations(state, self.fairness, scratch);
-                !scratch.obligations.owed().contains(&instance)
+                scratch.obligations.owed().binary_search(&instance).is_err()
             }
         }
     }

@@ -13,7 +13,7 @@
 //! | any other | always, because only its end matters |
 
 use super::graph::{Graph, Scratch, StateIx};
-use super::lasso::{Basin, nodes_of_loop};
+use super::lasso::{Basin, NODES_IN_ALL_MAX, nodes_of_loop};
 use super::region::Marks;
 use super::watch::Watch;
 use super::ways::{Layers, Nodes, Walk, Way};
@@ -116,6 +116,7 @@ impl Ends<'_> {
         let stem = Stem { graph: self.graph, marks: self.marks, kind: self.kind };
         let mut layers = Layers::new(&stem, stem.starts());
         let mut best: Option<Best> = None;
+        let mut spent = 0;
 
         loop {
             watch.check()?;
@@ -126,7 +127,7 @@ impl Ends<'_> {
             if matches!(&best, Some(Best { end: End::AnyLoop, .. })) || Best::length(best.as_ref()) <= depth {
                 break;
             }
-            best = self.look(layers.last(), depth, best);
+            best = self.look(layers.last(), depth, best, &mut spent);
             if !layers.advance_within(|| watch.check_time())? {
                 break;
             }
@@ -139,8 +140,8 @@ impl Ends<'_> {
     }
 
     /// The best so far, or a better counterexample whose stem ends at one of `nodes`. They are `depth` steps from the
-    /// start.
-    fn look(&self, nodes: &[OnStem], depth: usize, best: Option<Best>) -> Option<Best> {
+    /// start. `spent` counts the nodes of all searches for loops.
+    fn look(&self, nodes: &[OnStem], depth: usize, best: Option<Best>, spent: &mut usize) -> Option<Best> {
         let best_length = Best::length(best.as_ref());
         debug_assert!(depth < best_length, "the search ends at the length of the best counterexample");
         let asked = nodes.iter().copied().filter(|(_, is_asked)| *is_asked);
@@ -151,8 +152,12 @@ impl Ends<'_> {
             return Some(Best { depth, nodes: stops, end: End::Stop });
         }
 
+        if best.is_some() && *spent > NODES_IN_ALL_MAX {
+            return best;
+        }
+
         let bases: Vec<(OnStem, &Basin<'_>)> = asked.filter_map(|node| Some((node, self.basin_of(node.0)?))).collect();
-        if let Some((length, nodes)) = shortest_loops(&bases, best_length - depth) {
+        if let Some((length, nodes)) = shortest_loops(&bases, best_length - depth, spent) {
             return Some(Best { depth, nodes, end: End::Loop(length) });
         }
         if best.is_some() || bases.is_empty() {
@@ -200,11 +205,11 @@ impl Ends<'_> {
 
 /// The length of the shortest loop through any of `bases`, if one of less than `below` steps is found. Also returns all
 /// bases with that length, so that the choice does not depend on their order.
-fn shortest_loops(bases: &[(OnStem, &Basin<'_>)], mut below: usize) -> Option<(usize, Vec<OnStem>)> {
+fn shortest_loops(bases: &[(OnStem, &Basin<'_>)], mut below: usize, spent: &mut usize) -> Option<(usize, Vec<OnStem>)> {
     let mut found: Option<(usize, Vec<OnStem>)> = None;
     for (node, basin) in bases {
         crate::cancel::point();
-        let Some(length) = basin.shortest(node.0, below, nodes_of_loop(bases.len())) else { continue };
+        let Some(length) = basin.shortest(node.0, below, nodes_of_loop(bases.len()), spent) else { continue };
         match &mut found {
             Some((shortest, nodes)) if length == *shortest => nodes.push(*node),
             _ => found = Some((length, vec![*node])),

@@ -111,7 +111,7 @@ impl<'a> Search<'a> {
             ended = Ended::Cut(self.report(halt));
         }
 
-        match confirm(self.system, &self.limits_of_confirmation(), self.progress) {
+        match confirm(self.system, &self.limits_of_confirmation(), self.space.resources.memory, self.progress) {
             Ok(()) => self.finish_confirmed(ended, preserved),
             Err(unconfirmed) => self.finish_unconfirmed(ended, preserved, unconfirmed),
         }

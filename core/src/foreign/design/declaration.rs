@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use stateright::Model;
 
-use super::properties::{Claim, Condition, OfState};
+use super::properties::{Claim, Condition, OfState, Reason};
+use super::truth::Truth;
 use crate::foreign::opaque::kind_of;
 use crate::foreign::presenter::text_of;
 use crate::running::attempt;
@@ -58,7 +59,8 @@ pub(super) type FairnessOf<M> = Box<dyn Fn(&<M as Model>::Action) -> Fair + Send
 ///     .fair(|lamp| Fair::weak(lamp));
 /// ```
 ///
-/// The model's own properties come first. A name such as "stays on" becomes `stays-on` on the command line.
+/// The model's own properties come first. A name such as "stays on" becomes `stays-on` on the command line. A condition
+/// may [say why it is false](Truth).
 #[must_use = "a design checks nothing until it is given to `model_entry`"]
 pub struct Design<M: Model> {
     pub(super) model: M,
@@ -110,58 +112,76 @@ impl<M: DesignModel> Design<M> {
         let fairness = DeclaredFairness::OfEachAction(Level::Progress);
         let mut design = Self { model, claims: Vec::new(), representative: None, fairness };
         for property in own {
-            design = design.about_states(property.name, kind_of(&property.expectation), Arc::new(property.condition));
+            design = design.about_states(property.name, kind_of(&property.expectation), property.condition);
         }
         design
     }
 
     /// Adds an invariant: the condition is true in every state.
-    pub fn always(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Always, Arc::new(condition))
+    pub fn always<T: Truth>(self, name: &str, condition: impl Fn(&M, &M::State) -> T + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::Always, condition)
     }
 
     /// Adds a witness: the condition is true in some state.
     pub fn sometimes(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Sometimes, Arc::new(condition))
+        self.about_states(name, PropertyKind::Sometimes, condition)
     }
 
     /// Adds the property that `is_done` is true in every state in which no action changes anything.
-    pub fn no_deadlock(self, name: &str, is_done: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::NoDeadlock, Arc::new(is_done))
+    pub fn no_deadlock<T: Truth>(
+        self,
+        name: &str,
+        is_done: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.about_states(name, PropertyKind::NoDeadlock, is_done)
     }
 
     /// Adds the property that every fair run reaches a state in which the goal is true.
-    pub fn eventually(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Eventually, Arc::new(goal))
+    pub fn eventually<T: Truth>(self, name: &str, goal: impl Fn(&M, &M::State) -> T + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::Eventually, goal)
     }
 
     /// Adds the property that in every fair run the goal is true from some point on.
-    pub fn eventually_always(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::EventuallyAlways, Arc::new(goal))
+    pub fn eventually_always<T: Truth>(
+        self,
+        name: &str,
+        goal: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.about_states(name, PropertyKind::EventuallyAlways, goal)
     }
 
     /// Adds the property that some run leads from every state to one in which the goal is true.
-    pub fn always_possible(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::AlwaysPossible, Arc::new(goal))
+    pub fn always_possible<T: Truth>(
+        self,
+        name: &str,
+        goal: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.about_states(name, PropertyKind::AlwaysPossible, goal)
     }
 
     /// Adds a property of steps. The condition gets the states before and after each step that changes the state.
-    pub fn always_step(
+    pub fn always_step<T: Truth>(
         self,
         name: &str,
-        condition: impl Fn(&M, &M::State, &M::State) -> bool + Send + Sync + 'static,
+        condition: impl Fn(&M, &M::State, &M::State) -> T + Send + Sync + 'static,
     ) -> Self {
-        self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Arc::new(condition)))
+        let condition = Arc::new(condition);
+        let explained = Arc::clone(&condition);
+
+        let holds = move |model: &M, before: &M::State, after: &M::State| condition(model, before, after).is_true();
+        let reason = move |model: &M, before: &M::State, after: &M::State| explained(model, before, after).reason();
+        self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Arc::new(holds)), Box::new(reason))
     }
 
     /// Adds the property that in every fair run, wherever the trigger is true, the goal is true then or later.
-    pub fn leads_to(
+    pub fn leads_to<T: Truth>(
         self,
         name: &str,
         trigger: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
-        goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
     ) -> Self {
-        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Arc::new(trigger), goal: Arc::new(goal) })
+        let (goal, reason) = with_reason(goal);
+        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Arc::new(trigger), goal }, reason)
     }
 
     /// States properties for each member of a set. Those that `add` gives one name become one property, which holds if it
@@ -211,14 +231,32 @@ impl<M: DesignModel> Design<M> {
         Self { fairness: DeclaredFairness::OfEachAction(level), ..self }
     }
 
-    fn about_states(self, name: &str, kind: PropertyKind, condition: OfState<M>) -> Self {
-        self.with(name, kind, Condition::OfState(condition))
+    fn about_states<T: Truth>(
+        self,
+        name: &str,
+        kind: PropertyKind,
+        condition: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
+    ) -> Self {
+        let (condition, reason) = with_reason(condition);
+        self.with(name, kind, Condition::OfState(condition), reason)
     }
 
-    fn with(mut self, name: &str, kind: PropertyKind, condition: Condition<M>) -> Self {
-        self.claims.push(Claim { name: name.to_owned(), kind, members: Vec::new(), condition });
+    fn with(mut self, name: &str, kind: PropertyKind, condition: Condition<M>, reason: Reason<M>) -> Self {
+        self.claims.push(Claim { name: name.to_owned(), kind, members: Vec::new(), condition, reason });
         self
     }
+}
+
+/// Divides a condition into its truth, which searches need, and its reason, which reports need.
+fn with_reason<M: DesignModel, T: Truth>(
+    condition: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
+) -> (OfState<M>, Reason<M>) {
+    let condition = Arc::new(condition);
+    let explained = Arc::clone(&condition);
+
+    let holds = move |model: &M, state: &M::State| condition(model, state).is_true();
+    let reason = move |model: &M, _: &M::State, state: &M::State| explained(model, state).reason();
+    (Arc::new(holds), Box::new(reason))
 }
 
 impl<M: Model> Debug for Design<M> {

@@ -1,23 +1,71 @@
 //! The states and steps of a design as data for reports. They are read from `Debug` texts.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
 
 use super::declaration::{DeclaredFairness, DesignModel};
 use super::properties::Finding;
 use super::system::DesignSystem;
-use crate::foreign::presenter::{OneNode, value_of};
+use crate::foreign::presenter::{OneNode, text_of, value_of};
 use crate::foreign::states::Keep;
+use crate::machine::{WHOLE_BYTES_MAX, abridged_value};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{
-    Action, Caption, CodeFailures, Evidence, Explain, Handler, Labelled, Labeller, Level, ModelNotes, NodeSnapshot,
-    ReportInternals, SecondSearch, Snapshot, StepEvidence, TransitionSystem, Value, Word,
+    Action, Caption, CodeFailures, Evidence, Explain, FormerTraces, Handler, Labelled, Labeller, Level, ModelNotes,
+    NodeSnapshot, ReportInternals, SecondSearch, Snapshot, StepEvidence, TransitionSystem, Value, Word,
 };
 
 /// A note names at most so many classes of each level.
 const NAMED_CLASSES_MAX: usize = 6;
 
+/// The values of so many large states are kept.
+const ABRIDGED_STATES_MAX: usize = 1 << 10;
+
+/// What reports ask for again and again.
+#[derive(Default)]
+pub(super) struct ReportCache {
+    /// A state and its actions. Callers ask for them one by one, and each needs all steps of the state.
+    last_actions: Mutex<Option<(Word, Arc<[Value]>)>>,
+    /// By state, if its text is long.
+    abridged: Mutex<FxHashMap<Word, Value>>,
+}
+
 impl<M: DesignModel> DesignSystem<M> {
+    /// The actions of the state with this number, in the order of its successors.
+    fn action_values(&self, number: Word) -> Arc<[Value]> {
+        if let Some((_, actions)) = self.reports.last_actions.lock().as_ref().filter(|(last, _)| *last == number) {
+            return Arc::clone(actions);
+        }
+
+        // The class comes first, so that steps with one result have the order of their fairness instances.
+        let steps = self.steps(number, Keep::Cached, |action| (self.fairness_of(action), value_of_action(action)));
+        let actions = Arc::from_iter(steps.into_iter().filter(|step| step.to.is_some()).map(|step| step.about.1));
+        *self.reports.last_actions.lock() = Some((number, Arc::clone(&actions)));
+        actions
+    }
+
+    /// The state with this number, without the contents of its very long parts.
+    fn state_value(&self, number: Word) -> Value {
+        if let Some(known) = self.reports.abridged.lock().get(&number) {
+            return known.clone();
+        }
+
+        let text = text_of(self.states.get(number).state());
+        let value = abridged_value(&text);
+        if text.len() > WHOLE_BYTES_MAX {
+            let mut abridged = self.reports.abridged.lock();
+            if abridged.len() == ABRIDGED_STATES_MAX {
+                abridged.clear();
+            }
+            abridged.insert(number, value.clone());
+        }
+        value
+    }
+
     fn finding(&self, state: &[Word], property_ix: usize) -> Option<Finding> {
         self.properties.finding(self.model(), &self.states.get(state[0]), state[1] as usize, property_ix)
     }
@@ -53,24 +101,26 @@ fn value_of_action(action: Option<&impl std::fmt::Debug>) -> Value {
     action.map_or_else(|| Value::Name("(listing the actions)".to_owned()), |action| value_of(action))
 }
 
+/// The watched member is the history, because it belongs to the observer and not to the model.
+fn snapshot_of(state: Value, watched: Word) -> Snapshot {
+    let history = match watched {
+        0 => Value::Unit,
+        _ => Value::Record {
+            name: String::new(),
+            fields: vec![("watched_member".to_owned(), Value::Int(watched.into()))],
+        },
+    };
+    Snapshot { history, ..OneNode::holding(state) }
+}
+
 impl<M: DesignModel> Explain for DesignSystem<M> {
     fn action(&self, state: &[Word], index: usize) -> Action {
-        // The class comes first, so that steps with one result have the order of their fairness instances.
-        let steps = self.steps(state[0], Keep::Cached, |action| (self.fairness_of(action), value_of_action(action)));
-        let step = steps.into_iter().filter(|step| step.to.is_some()).nth(index);
-        OneNode::choosing("", step.unwrap_or_else(|| Refusal::of_two_results().raise()).about.1)
+        let action = self.action_values(state[0]).get(index).cloned();
+        OneNode::choosing("", action.unwrap_or_else(|| Refusal::of_two_results().raise()))
     }
 
-    /// The watched member is the history, because it belongs to the observer and not to the model.
     fn snapshot(&self, state: &[Word]) -> Snapshot {
-        let history = match state[1] {
-            0 => Value::Unit,
-            watched => Value::Record {
-                name: String::new(),
-                fields: vec![("watched_member".to_owned(), Value::Int(watched.into()))],
-            },
-        };
-        Snapshot { history, ..OneNode::holding(value_of(self.states.get(state[0]).state())) }
+        snapshot_of(self.state_value(state[0]), state[1])
     }
 
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
@@ -82,7 +132,25 @@ impl<M: DesignModel> Explain for DesignSystem<M> {
     }
 
     fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { steps: self, failures: self, notes: self, ..ReportInternals::NONE }
+        ReportInternals {
+            steps: self,
+            survey: self,
+            failures: self,
+            notes: self,
+            former: self,
+            ..ReportInternals::NONE
+        }
+    }
+}
+
+/// Stored traces may have a large state in full.
+impl<M: DesignModel> FormerTraces for DesignSystem<M> {
+    fn former_action(&self, _: &[Word], _: usize) -> Option<Action> {
+        None
+    }
+
+    fn former_snapshot(&self, state: &[Word]) -> Option<Snapshot> {
+        Some(snapshot_of(value_of(self.states.get(state[0]).state()), state[1]))
     }
 }
 

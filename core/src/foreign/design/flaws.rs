@@ -24,13 +24,15 @@ const REPEATED_STATES_MAX: usize = 64;
 pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Result<(), String> {
     let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned());
     let mut done_count = 0;
-    while let Some(stage) = stages.get(done_count) {
-        require_one_result(machine, stage, 1).map_err(|refusal| refusal.to_string())?;
+    while let Some(stage) = stages.get(done_count).cloned() {
+        require_one_result(machine, &stage, 1).map_err(|refusal| refusal.to_string())?;
 
-        for next in successors(machine, stage) {
-            if stages.len() < REPEATED_STATES_MAX && !stages.contains(&next) {
-                stages.push(next);
-            }
+        if stages.len() < REPEATED_STATES_MAX {
+            for_each_successor(machine, &stage, |next| {
+                if stages.len() < REPEATED_STATES_MAX && !stages.contains(&next) {
+                    stages.push(next);
+                }
+            });
         }
         done_count += 1;
     }
@@ -46,7 +48,11 @@ pub(super) fn require_one_result<M: DesignModel>(
     stage: &Stage<M::State>,
     repeat_count: u64,
 ) -> Result<(), Refusal> {
-    let hashes = || BTreeSet::from_iter(successors(machine, stage).iter().map(long_hash_of));
+    let hashes = || {
+        let mut hashes = BTreeSet::new();
+        for_each_successor(machine, stage, |next| _ = hashes.insert(long_hash_of(&next)));
+        hashes
+    };
     let first = hashes();
     if (0..repeat_count).all(|_| hashes() == first) {
         return Ok(());
@@ -67,9 +73,13 @@ pub(super) fn two_results<S: std::fmt::Debug>(code: &str, stage: &Stage<S>, deta
     Refusal::new(reason).by_mistake()
 }
 
-fn successors<M: DesignModel>(machine: &Machine<M>, stage: &Stage<M::State>) -> Vec<Stage<M::State>> {
-    let outcomes = quietly(|| machine.outcomes(stage, |_| ()));
-    outcomes.into_iter().filter_map(|outcome| outcome.next).collect()
+/// Gives each successor to `take`. All of them together may not fit the memory.
+pub(super) fn for_each_successor<M: DesignModel>(
+    machine: &Machine<M>,
+    stage: &Stage<M::State>,
+    mut take: impl FnMut(Stage<M::State>),
+) {
+    quietly(|| machine.for_each_outcome(stage, |_| (), |outcome| outcome.next.into_iter().for_each(&mut take)));
 }
 
 /// The lexicographically smallest action that does not always lead to the same stage.

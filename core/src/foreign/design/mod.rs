@@ -16,14 +16,17 @@
 //! | file | contains |
 //! |---|---|
 //! | `declaration` | what the author says: properties, symmetry and fairness |
+//! | `truth` | what a condition may return |
 //! | `properties` | the properties of one system, and their findings |
 //! | `stage` | a state, a step that has failed, or a violation outside the boundary |
 //! | `machine` | calls of the model's own code, which may panic |
 //! | `system` | the transition system: numbered states and their steps |
 //! | `explain` | those states and steps as data for reports |
+//! | `census` | which fields of the state have many values, and which keep growing |
 //! | `symmetry`, `flaws` | the test of the declared symmetry; the tests of determinism and of the fairness |
 //! | `entry` | the line in a catalogue |
 
+mod census;
 mod declaration;
 mod entry;
 mod explain;
@@ -33,6 +36,8 @@ mod properties;
 mod stage;
 mod symmetry;
 mod system;
+mod truth;
 
 pub use self::declaration::{Design, DesignModel, Fair};
 pub use self::entry::DesignEntry;
+pub use self::truth::Truth;

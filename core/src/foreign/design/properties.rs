@@ -6,6 +6,7 @@
 //!
 //! Every other property has its claims in the runs that watch member 0, and none in the others.
 
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use stateright::Model;
@@ -13,12 +14,19 @@ use stateright::Model;
 use super::stage::{Stage, is_final};
 use crate::cluster::handlers_behave;
 use crate::foreign::cards::cards;
+use crate::foreign::presenter::short_text_of;
 use crate::refusal::Breakdown;
-use crate::running::attempt;
+use crate::running::{attempt, quietly};
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 pub(super) type OfState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 type OfStep<M> = Arc<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> bool + Send + Sync>;
+
+/// Why a condition is false of a step. A condition of states reads only the second state.
+pub(super) type Reason<M> = Box<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> Option<String> + Send + Sync>;
+
+/// The evidence against an invariant that gives no reason shows a state whose text is at most this long.
+const SHOWN_BYTES_MAX: usize = 100;
 
 pub(super) enum Condition<M: Model> {
     OfState(OfState<M>),
@@ -33,6 +41,7 @@ pub(super) struct Claim<M: Model> {
     /// The member of each set that it is stated for, outermost first.
     pub(super) members: Vec<String>,
     pub(super) condition: Condition<M>,
+    pub(super) reason: Reason<M>,
 }
 
 /// The invariants and the step properties of a design, whichever of them a check selects.
@@ -76,7 +85,7 @@ struct Reading {
     asks: bool,
 }
 
-impl<M: Model> Claim<M> {
+impl<M: Model<State: Debug>> Claim<M> {
     fn read(&self, model: &M, state: &M::State) -> Result<Reading, Breakdown> {
         attempt(|| match &self.condition {
             Condition::OfState(condition) => {
@@ -96,18 +105,30 @@ impl<M: Model> Claim<M> {
         attempt(|| !condition(model, before, after))
     }
 
-    /// The sentence about a finding, or about the failure of the condition.
-    fn evidence(&self, failure: Option<&Breakdown>) -> Evidence {
+    /// The sentence about a finding in a step, or about the failure of the condition. A state counts as a step to itself.
+    fn evidence(&self, model: &M, [before, after]: [&M::State; 2], failure: Option<&Breakdown>) -> Evidence {
         let of_member =
             if self.members.is_empty() { String::new() } else { format!(" for {}", self.members.join(", ")) };
-        Evidence::new(match (failure, self.kind) {
-            (Some(failure), _) => format!("the condition of `{}`{of_member} {}", self.name, failure.predicate()),
-            (None, PropertyKind::Sometimes) => "the condition is true".to_owned(),
-            (None, PropertyKind::Always) => format!("the condition{of_member} is false"),
-            (None, PropertyKind::AlwaysStep) => format!("the condition{of_member} is false of the last step"),
-            (None, PropertyKind::NoDeadlock) => format!("work remains{of_member}"),
-            (None, _) => format!("the goal{of_member} is false"),
-        })
+        if let Some(failure) = failure {
+            return Evidence::new(format!("the condition of `{}`{of_member} {}", self.name, failure.predicate()));
+        }
+
+        let sentence = match self.kind {
+            PropertyKind::Sometimes => "the condition is true".to_owned(),
+            PropertyKind::Always => format!("the condition{of_member} is false"),
+            PropertyKind::AlwaysStep => format!("the condition{of_member} is false of the last step"),
+            PropertyKind::NoDeadlock => format!("work remains{of_member}"),
+            _ => format!("the goal{of_member} is false"),
+        };
+        if let Ok(Some(reason)) = quietly(|| attempt(|| (self.reason)(model, before, after))) {
+            return Evidence::new(format!("{sentence}: {reason}"));
+        }
+
+        let is_invariant = self.kind == PropertyKind::Always;
+        match is_invariant.then(|| short_text_of(after, SHOWN_BYTES_MAX)).flatten() {
+            Some(state) => Evidence::new(format!("{sentence} in the state {state}")),
+            None => Evidence::new(sentence),
+        }
     }
 
     fn is_of_same_property(&self, other: &Self) -> bool {
@@ -143,7 +164,7 @@ fn needs_watching(kind: PropertyKind) -> bool {
     matches!(kind, PropertyKind::Eventually | PropertyKind::LeadsTo | PropertyKind::AlwaysPossible)
 }
 
-impl<M: Model<State: PartialEq>> Properties<M> {
+impl<M: Model<State: Debug + PartialEq>> Properties<M> {
     /// # Errors
     /// If there are too many, or a witness is stated for each member of a set.
     pub(super) fn new(all: Vec<Claim<M>>, fairness: Fairness) -> Result<Self, String> {
@@ -267,7 +288,7 @@ impl<M: Model<State: PartialEq>> Properties<M> {
     pub(super) fn step_finding(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<Finding> {
         let claim = self.violating_claim(model, step, property_ix)?;
         let breakdown = claim.read_step(model, step[0].state(), step[1].state()).err();
-        Some(Finding { evidence: claim.evidence(breakdown.as_ref()), breakdown })
+        Some(Finding { evidence: claim.evidence(model, step.map(Stage::state), breakdown.as_ref()), breakdown })
     }
 
     /// Describes what a property finds in a state, if it finds anything.
@@ -287,12 +308,13 @@ impl<M: Model<State: PartialEq>> Properties<M> {
 
         let is_built_in = property_ix == self.built_in_ix();
         let causes = if is_built_in { 0..self.claims.len() } else { property_ix..property_ix + 1 };
-        causes.flat_map(|ix| self.claims(ix, watched)).find_map(|claim| match claim.read(model, stage.state()) {
-            Err(breakdown) => Some(Finding { evidence: claim.evidence(Some(&breakdown)), breakdown: Some(breakdown) }),
-            Ok(reading) if reading.has_finding && !is_built_in => {
-                Some(Finding { evidence: claim.evidence(None), breakdown: None })
-            }
-            Ok(_) => None,
+        causes.flat_map(|ix| self.claims(ix, watched)).find_map(|claim| {
+            let breakdown = match claim.read(model, stage.state()) {
+                Err(breakdown) => Some(breakdown),
+                Ok(reading) if reading.has_finding && !is_built_in => None,
+                Ok(_) => return None,
+            };
+            Some(Finding { evidence: claim.evidence(model, [stage.state(); 2], breakdown.as_ref()), breakdown })
         })
     }
 }

@@ -19,9 +19,10 @@ use std::sync::OnceLock;
 
 use hashbrown::HashTable;
 use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
 
 use super::declaration::DesignModel;
-use super::machine::Machine;
+use super::machine::{Machine, Outcome};
 use super::properties::Properties;
 use super::stage::{Stage, is_final};
 use crate::foreign::presenter::text_of;
@@ -63,6 +64,30 @@ struct Future<S> {
 struct Comparison<'a, M: DesignModel> {
     machine: &'a Machine<M>,
     properties: &'a Properties<M>,
+    /// It is asked before each successor is kept, because those of a single state may exceed the memory.
+    should_continue: &'a dyn Fn() -> bool,
+}
+
+/// Why a comparison has not succeeded.
+enum Failure {
+    Flaw(String),
+    /// A limit has ended it.
+    Cut,
+}
+
+impl From<String> for Failure {
+    fn from(flaw: String) -> Self {
+        Self::Flaw(flaw)
+    }
+}
+
+/// The result of a comparison, which is `None` if it was cut.
+fn unless_cut<T>(result: Result<T, Failure>) -> Result<Option<T>, String> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(Failure::Flaw(flaw)) => Err(flaw),
+        Err(Failure::Cut) => Ok(None),
+    }
 }
 
 impl SymmetryTest {
@@ -83,7 +108,7 @@ impl SymmetryTest {
         properties: &Properties<M>,
         stage: &Stage<M::State>,
     ) -> Stage<M::State> {
-        let comparison = Comparison { machine, properties };
+        let comparison = Comparison { machine, properties, should_continue: &|| true };
         let representative = match comparison.representative(stage) {
             Ok(representative) => representative,
             Err(flaw) => {
@@ -114,7 +139,7 @@ impl SymmetryTest {
         properties: &Properties<M>,
         stage: &Stage<M::State>,
     ) -> Result<(), String> {
-        Comparison { machine, properties }.compare(stage)
+        unless_cut(Comparison { machine, properties, should_continue: &|| true }.compare(stage)).map(drop)
     }
 
     /// Tests the symmetry of a search with so many states. Returns `false` if `should_continue` has ended the test.
@@ -128,9 +153,9 @@ impl SymmetryTest {
         state_count: usize,
         should_continue: &dyn Fn() -> bool,
     ) -> Result<bool, String> {
-        let comparison = Comparison { machine, properties };
+        let comparison = Comparison { machine, properties, should_continue };
         if self.first_states.get().is_none() {
-            let Some(result) = comparison.compare_first_states(should_continue).transpose() else { return Ok(false) };
+            let Some(result) = unless_cut(comparison.compare_first_states()).transpose() else { return Ok(false) };
             self.first_states.get_or_init(|| result);
         }
         if let Some(Err(flaw)) = self.first_states.get() {
@@ -143,24 +168,26 @@ impl SymmetryTest {
         if self.is_proof() || state_count == 0 {
             return Ok(true);
         }
-        comparison.compare_walks(WALKED_STATES_MIN.max(state_count / STATES_PER_WALKED), should_continue)
+        let walked_count = WALKED_STATES_MIN.max(state_count / STATES_PER_WALKED);
+        Ok(unless_cut(comparison.compare_walks(walked_count))?.is_some())
     }
 }
 
 impl<M: DesignModel> Comparison<'_, M> {
-    /// Compares the states near the start. Returns whether those are all, or `None` if it was ended.
-    fn compare_first_states(&self, should_continue: &dyn Fn() -> bool) -> Result<Option<bool>, String> {
+    /// Compares the states near the start. Returns whether those are all.
+    fn compare_first_states(&self) -> Result<bool, Failure> {
         let mut queue = Vec::from_iter(self.machine.initial.iter().take(FIRST_STATES + 1).cloned());
         let mut index = HashTable::new();
 
         for ix in 0..FIRST_STATES {
             let Some(stage) = queue.get(ix) else { break };
-            if !should_continue() {
-                return Ok(None);
-            }
+            self.check_limits()?;
             self.compare(stage)?;
+            if queue.len() > FIRST_STATES {
+                continue;
+            }
 
-            for next in self.successors(stage) {
+            for next in self.successors(stage)? {
                 for unindexed in index.len()..queue.len() {
                     index.insert_unique(long_hash_of(&queue[unindexed]), unindexed, |ix| long_hash_of(&queue[*ix]));
                 }
@@ -169,45 +196,62 @@ impl<M: DesignModel> Comparison<'_, M> {
                 }
             }
         }
-        Ok(Some(queue.len() <= FIRST_STATES))
+        Ok(queue.len() <= FIRST_STATES)
     }
 
-    /// Compares the states of seeded walks. Returns `false` if it was ended.
-    fn compare_walks(&self, state_count: usize, should_continue: &dyn Fn() -> bool) -> Result<bool, String> {
+    /// Compares the states of seeded walks.
+    fn compare_walks(&self, state_count: usize) -> Result<(), Failure> {
         let mut rng = WalkRng::of(0, 0);
         let mut choices = Vec::new();
 
         for step in 0..state_count {
-            if !should_continue() {
-                return Ok(false);
-            }
-
+            self.check_limits()?;
             let stage = if choices.is_empty() || step.is_multiple_of(WALK_STEPS_MAX) {
                 self.machine.initial[rng.below(self.machine.initial.len())].clone()
             } else {
                 choices.swap_remove(rng.below(choices.len()))
             };
+
+            choices.clear();
             self.compare(&stage)?;
-            choices = self.successors(&stage);
+            choices = self.successors(&stage)?;
         }
-        Ok(true)
+        Ok(())
+    }
+
+    fn check_limits(&self) -> Result<(), Failure> {
+        if (self.should_continue)() { Ok(()) } else { Err(Failure::Cut) }
+    }
+
+    /// The outcomes of a stage, if the limits allow all of them.
+    fn outcomes<T>(
+        &self,
+        stage: &Stage<M::State>,
+        note: impl Fn(Option<&M::Action>) -> T,
+    ) -> Result<Vec<Outcome<M::State, T>>, Failure> {
+        let mut outcomes = Some(Vec::new());
+        self.machine.for_each_outcome(stage, note, |outcome| match &mut outcomes {
+            Some(outcomes) if (self.should_continue)() => outcomes.push(outcome),
+            _ => outcomes = None,
+        });
+        outcomes.ok_or(Failure::Cut)
     }
 
     /// The successors within the boundary, in an order that does not depend on that of the actions.
-    fn successors(&self, stage: &Stage<M::State>) -> Vec<Stage<M::State>> {
-        let outcomes = self.machine.outcomes(stage, |_| ());
+    fn successors(&self, stage: &Stage<M::State>) -> Result<Vec<Stage<M::State>>, Failure> {
+        let outcomes = self.outcomes(stage, |_| ())?;
         let mut successors = Vec::from_iter(outcomes.into_iter().filter_map(|outcome| outcome.next));
         successors.sort_by_cached_key(long_hash_of);
-        successors
+        Ok(successors)
     }
 
-    fn compare(&self, stage: &Stage<M::State>) -> Result<(), String> {
+    fn compare(&self, stage: &Stage<M::State>) -> Result<(), Failure> {
         let representative = self.representative(stage)?;
         if stage.failure().is_some() || representative == *stage {
             return Ok(());
         }
 
-        let flaw = |difference: String| Err(flaw(stage, &representative, &difference));
+        let flaw = |difference: String| Err(Failure::Flaw(flaw(stage, &representative, &difference)));
         if self.representative(&representative)? != representative {
             return flaw(format!("the second has yet another representative. {NOT_CANONICAL}"));
         }
@@ -234,10 +278,16 @@ impl<M: DesignModel> Comparison<'_, M> {
             return own.steps.first().map(|step| format!("is a step possible, such as `{}`", step.action));
         }
 
+        let mut by_hash: FxHashMap<u64, Vec<&ComparedStep<M::State>>> = FxHashMap::default();
+        for step in &other.steps {
+            by_hash.entry(step.next.0).or_default().push(step);
+        }
+
         // A step between equivalent states matters only to a property of steps.
         let mut relevant = own.steps.iter().filter(|step| step.next.1 != *here || !step.violated.is_empty());
         relevant.find_map(|step| {
-            let mut alike = other.steps.iter().filter(|theirs| theirs.next == step.next).peekable();
+            let candidates = by_hash.get(&step.next.0).into_iter().flatten();
+            let mut alike = candidates.filter(|theirs| theirs.next == step.next).peekable();
             if alike.peek().is_none() {
                 let next = text_of(step.next.1.state());
                 let action = &step.action;
@@ -250,11 +300,11 @@ impl<M: DesignModel> Comparison<'_, M> {
         })
     }
 
-    fn future(&self, stage: &Stage<M::State>) -> Result<Future<M::State>, String> {
+    fn future(&self, stage: &Stage<M::State>) -> Result<Future<M::State>, Failure> {
         let of_steps = self.properties.that_show_in(ShowsIn::Step);
         let mut future = Future { steps: Vec::new(), leaves_boundary: false };
 
-        for outcome in self.machine.outcomes(stage, |action| action.map(|action| format!("{action:?}"))) {
+        for outcome in self.outcomes(stage, |action| action.map(|action| format!("{action:?}")))? {
             let Some(next) = outcome.next else {
                 future.leaves_boundary = true;
                 continue;

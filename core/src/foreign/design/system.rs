@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use smallvec::SmallVec;
 
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
+use super::explain::ReportCache;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
 use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
@@ -84,6 +85,7 @@ pub(super) struct DesignSystem<M: DesignModel> {
     walked_step_count: AtomicU64,
     is_restored_exactly: AtomicBool,
     repeats: Repeats,
+    pub(super) reports: ReportCache,
 }
 
 impl<M: DesignModel> DesignSystem<M> {
@@ -104,6 +106,7 @@ impl<M: DesignModel> DesignSystem<M> {
             walked_step_count: AtomicU64::new(0),
             is_restored_exactly: AtomicBool::new(true),
             repeats,
+            reports: ReportCache::default(),
         }
     }
 

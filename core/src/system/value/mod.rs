@@ -100,6 +100,22 @@ impl Value {
         }
     }
 
+    /// An estimate of its memory.
+    pub(crate) fn bytes(&self) -> usize {
+        let of_parts = match self {
+            Self::Unit | Self::None | Self::Bool(_) | Self::Int(_) | Self::Node(_) => 0,
+            Self::Variant { name: text, payload: Payload::Empty } | Self::Text(text) | Self::Name(text) => text.len(),
+            Self::Seq(items) | Self::Tuple(items) | Self::Variant { payload: Payload::Values(items), .. } => {
+                items.iter().map(Self::bytes).sum()
+            }
+            Self::Map(entries) => entries.iter().map(|(key, value)| key.bytes() + value.bytes()).sum(),
+            Self::Record { fields, .. } | Self::Variant { payload: Payload::Fields(fields), .. } => {
+                fields.iter().map(|(name, value)| size_of::<String>() + name.len() + value.bytes()).sum()
+            }
+        };
+        size_of::<Self>() + of_parts
+    }
+
     /// Replaces each node index, at any depth, with its `name`. An index without a name stays.
     #[must_use]
     pub fn with_names(self, name: &dyn Fn(usize) -> Option<String>) -> Self {

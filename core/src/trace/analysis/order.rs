@@ -10,6 +10,10 @@
 //!
 //! A trace from the breadth-first search is already canonical: it is the smallest of the shortest paths.
 
+use std::collections::BTreeSet;
+
+use rustc_hash::FxHashMap;
+
 use super::cache::{State, TransitionCache, shows, shows_at_the_end, shows_in_step};
 use crate::cluster::Instance;
 use crate::engine::Path;
@@ -49,28 +53,41 @@ fn ends_there_first(system: &dyn Explain, path: &Path, property_ix: usize) -> bo
     in_state.into_iter().chain(in_step).min() == Some(path.states.len() - 1)
 }
 
-/// For each step, the earlier ones that must stay before it.
+/// Steps that keep their order among themselves.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Chain<'a> {
+    Node(&'a str),
+    /// The limit on simultaneous crashes orders all crashes and restarts.
+    Crashes,
+    History,
+}
+
+/// For each step, earlier ones that must stay before it. Those that follow by transitivity may be left out.
 fn dependences(trace: &Trace, history_in_order: bool) -> Vec<Vec<usize>> {
     let environment = &trace.instance.environment;
     let is_fifo = environment.network == NetworkKind::Fifo;
     let loses_at_crash = environment.crashes.in_flight == InFlightAtCrash::Lost;
-    let changes_history = |ix: usize| trace.steps[ix].changes.iter().any(|change| change.part == Part::History);
+
     let mut before = causes(trace);
-    for (later, depends_on) in before.iter_mut().enumerate() {
-        let action = &trace.steps[later].action;
-        for earlier in 0..later {
-            let other = &trace.steps[earlier].action;
-            let same_place = place(action, is_fifo).is_some_and(|node| place(other, is_fifo) == Some(node));
-            // The limit on simultaneous crashes orders all crashes and restarts. If a crash drops messages, it is
-            // ordered with every step.
-            let crashes = [action, other].map(is_crash_or_restart);
-            let bound = if loses_at_crash { crashes[0] || crashes[1] } else { crashes[0] && crashes[1] };
-            let history = history_in_order && changes_history(later) && changes_history(earlier);
-            // Global actions affect every delivery, so no step moves past them.
-            let everyone = is_global(action) || is_global(other);
-            if (same_place || bound || history || everyone) && !depends_on.contains(&earlier) {
-                depends_on.push(earlier);
-            }
+    let mut ends: FxHashMap<Chain<'_>, usize> = FxHashMap::default();
+    let mut last_barrier = None;
+    for (ix, (step, depends_on)) in trace.steps.iter().zip(&mut before).enumerate() {
+        // Global actions affect every delivery, and so does a crash that drops messages. No step moves past them.
+        let is_crash = is_crash_or_restart(&step.action);
+        depends_on.extend(last_barrier);
+        if is_global(&step.action) || is_crash && loses_at_crash {
+            depends_on.extend(last_barrier.map_or(0, |last| last + 1)..ix);
+            last_barrier = Some(ix);
+        }
+
+        let is_recorded = history_in_order && step.changes.iter().any(|change| change.part == Part::History);
+        let chains = [
+            place(&step.action, is_fifo).map(Chain::Node),
+            is_crash.then_some(Chain::Crashes),
+            is_recorded.then_some(Chain::History),
+        ];
+        for chain in chains.into_iter().flatten() {
+            depends_on.extend(ends.insert(chain, ix));
         }
     }
     before
@@ -113,13 +130,23 @@ fn is_global(action: &Action) -> bool {
 
 /// The step indices in the lexicographically smallest order that respects the dependencies.
 fn least_order(actions: &[Action], before: &[Vec<usize>]) -> Vec<usize> {
-    let mut taken = vec![false; actions.len()];
+    let mut waiting_counts = Vec::from_iter(before.iter().map(Vec::len));
+    let mut after = vec![Vec::new(); actions.len()];
+    for (later, earlier) in before.iter().enumerate() {
+        earlier.iter().for_each(|earlier| after[*earlier].push(later));
+    }
+
+    let first = (0..actions.len()).filter(|ix| waiting_counts[*ix] == 0);
+    let mut ready = BTreeSet::from_iter(first.map(|ix| (&actions[ix], ix)));
     let mut order = Vec::with_capacity(actions.len());
-    while order.len() < actions.len() {
-        let ready = (0..actions.len()).filter(|ix| !taken[*ix] && before[*ix].iter().all(|other| taken[*other]));
-        let least = ready.min_by_key(|ix| (&actions[*ix], *ix)).expect("the earliest remaining step is ready");
-        taken[least] = true;
+    while let Some((_, least)) = ready.pop_first() {
         order.push(least);
+        for &later in &after[least] {
+            waiting_counts[later] -= 1;
+            if waiting_counts[later] == 0 {
+                ready.insert((&actions[later], later));
+            }
+        }
     }
     order
 }

@@ -32,12 +32,17 @@ struct Countdown {
 }
 
 /// A moment for each state.
-pub(super) fn moments(tick_ms: u32, states: &[Snapshot], steps: &[Step], captions: &Captions) -> Vec<Moment> {
+pub(super) fn moments(
+    tick_ms: u32,
+    states: impl Iterator<Item = Snapshot>,
+    steps: &[Step],
+    captions: &Captions,
+) -> Vec<Moment> {
     let (tick, unit) = if tick_ms.is_multiple_of(1000) { (tick_ms / 1000, "s") } else { (tick_ms, "ms") };
     let time = |ticks: u32| format!("{} {unit}", u64::from(ticks) * u64::from(tick));
     let mut moments = Vec::new();
     let mut ticks = 0;
-    for (row, state) in states.iter().enumerate() {
+    for (row, state) in states.enumerate() {
         ticks += u32::from(row > 0 && steps[row - 1].action == Action::Tick);
         let mut timers = Vec::new();
         for node in &state.nodes {

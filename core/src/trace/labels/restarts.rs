@@ -4,6 +4,8 @@
 //! although the timer never fires. The copies change nothing else, so they are no steps, and the run would not show
 //! why it fails. The event may also be a step of the run's loop, such as a heartbeat.
 
+use rustc_hash::FxHashSet;
+
 use crate::engine::Path;
 use crate::system::{Action, Explain, InFlight, Labeller, Snapshot, Successors, Value, Word};
 use crate::trace::Written;
@@ -21,25 +23,31 @@ pub(in crate::trace) struct RestartedTimer {
 pub(super) fn restarted_timers(system: &dyn Explain, path: &Path, first: usize) -> Vec<RestartedTimer> {
     let Some(labeller) = system.report_internals().notes.labeller() else { return Vec::new() };
     let states = &path.states[first..];
-    let snapshots = Vec::from_iter(states.iter().map(|state| system.snapshot(state)));
     let steps = Vec::from_iter(states.iter().zip(&path.steps[first..]).map(|(state, ix)| system.action(state, *ix)));
 
     // An event that is no step counts only where fairness has excused a timer for it.
     let mut events = Vec::from_iter(steps.iter().cloned().zip(states));
-    for (state, snapshot) in states.iter().zip(&snapshots) {
+    let mut always_set = set_timers(system.snapshot(&states[0]));
+    for state in states {
+        let snapshot = system.snapshot(state);
+
         // The system learns from the steps which timers its handlers restart.
         system.successors(state, &mut Successors::default());
         if !system.internals().timers.timer_claims(state).postponed.is_empty() {
-            events.extend(silent_events(&*labeller, state, snapshot).map(|event| (event, state)));
+            events.extend(silent_events(&*labeller, state, &snapshot).map(|event| (event, state)));
         }
+
+        let set_here = set_timers(snapshot);
+        always_set.retain(|timer| set_here.contains(timer));
     }
 
+    let taken = FxHashSet::from_iter(&steps);
     let mut restarted: Vec<RestartedTimer> = Vec::new();
     for (by, state) in events {
         let Some(node) = by.place() else { continue };
         for timer in labeller.timers_set(&by, state) {
             let firing = Action::Timeout { node: node.to_owned(), timer: timer.clone() };
-            let is_starved = by != firing && !steps.contains(&firing) && is_always_set(&snapshots, node, &timer);
+            let is_starved = by != firing && !taken.contains(&firing) && always_set.contains(&firing);
             let timer = timer.written();
             if is_starved && !restarted.iter().any(|known| known.node == node && known.timer == timer) {
                 restarted.push(RestartedTimer { node: node.to_owned(), timer, by: by.clone().written() });
@@ -64,6 +72,11 @@ fn silent_events(labeller: &dyn Labeller, state: &[Word], snapshot: &Snapshot) -
     deliveries.chain(timeouts).filter(move |event| labeller.keeps_state(event, state))
 }
 
-fn is_always_set(snapshots: &[Snapshot], node: &str, timer: &Value) -> bool {
-    snapshots.iter().all(|snapshot| snapshot.nodes.iter().any(|it| it.name == node && it.timers.contains(timer)))
+/// The timeout of each timer that is set.
+fn set_timers(snapshot: Snapshot) -> FxHashSet<Action> {
+    let mut timeouts = FxHashSet::default();
+    for node in snapshot.nodes {
+        timeouts.extend(node.timers.into_iter().map(|timer| Action::Timeout { node: node.name.clone(), timer }));
+    }
+    timeouts
 }

@@ -3,7 +3,8 @@
 mod notes;
 mod sessions;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
+use rustc_hash::FxHashSet;
 
 use super::captions::Captions;
 use super::clock::Moment;
@@ -23,9 +24,9 @@ use crate::system::{
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::labels::restarts::RestartedTimer;
-use crate::trace::record::{part_changes, step_between};
+use crate::trace::record::{part_changes, snapshots, step_between, steps_through};
 use crate::trace::setting::setting_with_forgery;
-use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast_within, setting, steps};
+use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast_within, setting};
 
 /// Short texts for the messages, timers, choices and steps of one run: the protocol's own, or else abbreviations.
 #[derive(Default)]
@@ -104,8 +105,8 @@ struct Replayed<'a> {
 fn continued(system: &dyn Explain, trace: &Trace) -> Option<Trace> {
     let trapped = (trace.ending == Some(crate::trace::Ending::Trap)).then(|| path_of(system, trace))??;
     let path = Sequel::of(system, &trapped)?.path;
-    let states: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
-    Some(Trace { steps: steps(system, &path, &states, &trace.instance), ..trace.clone() })
+    let steps = steps_through(system, &path, snapshots(system, &path), &trace.instance).collect();
+    Some(Trace { steps, ..trace.clone() })
 }
 
 impl std::fmt::Debug for Labels {
@@ -152,10 +153,10 @@ impl Labels {
     /// The labels of a path, with the contrast to the same schedule in another variant.
     #[doc(hidden)]
     pub fn compared(system: &dyn Explain, path: &Path, instance: &Instance, other: (&dyn Explain, &Path)) -> Self {
-        let states: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
-        let taken = steps(system, path, &states, instance);
+        let start = system.snapshot(&path.states[0]);
+        let taken = Vec::from_iter(steps_through(system, path, snapshots(system, path), instance));
         let (other, same_steps) = other;
-        let mut contrast = contrast_of(other, &states[0], &taken, instance.environment.keeps_delivered());
+        let mut contrast = contrast_of(other, &start, &taken, instance.environment.keeps_delivered());
         let mut labels = Self::of_path(system, path, instance);
         if let Contrast::Otherwise { step, there } = &mut contrast
             && labels.has_internals
@@ -261,16 +262,13 @@ impl Labels {
     pub(in crate::trace) fn ignored(&self) -> Vec<&InFlight> {
         let steps = self.steps.iter().chain(&self.sequel);
         let delivered = steps.clone().filter(|step| step.action.kind() != StepKind::Drop);
-        let delivered = Vec::from_iter(delivered.filter_map(|step| step.action.message()));
+        let delivered = FxHashSet::from_iter(delivered.filter_map(|step| step.action.message()));
 
         let sent = self.start.network.iter().chain(steps.flat_map(|step| &step.sent));
-        let mut ignored = Vec::new();
-        for one in sent.rev().filter(|one| self.end.ignored.contains(one)) {
-            if !ignored.contains(&one) && !delivered.contains(&(&one.from, &one.to, &one.message)) {
-                ignored.push(one);
-            }
-        }
-        ignored
+        let at_end = FxHashSet::from_iter(&self.end.ignored);
+        let ignored = sent.rev().filter(|one| at_end.contains(one));
+        let ignored = ignored.filter(|one| !delivered.contains(&(&one.from, &one.to, &one.message)));
+        IndexSet::<&InFlight>::from_iter(ignored).into_iter().collect()
     }
 
     /// The index of the first step in which a restarted client uses its session from before the crash, and that client.
@@ -416,15 +414,16 @@ impl Labels {
 
     /// The start and the steps of a path, as readers see them. Notes its maps and its panics.
     fn record(&mut self, system: &dyn Explain, path: &Path, instance: &Instance) -> (Snapshot, Vec<Step>) {
-        let states: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(system, state)).collect();
-        states.iter().for_each(|state| self.ranking.find_maps(state));
+        let states = path.states.iter().map(|state| shown_snapshot(system, state));
+        let states = states.inspect(|state| self.ranking.find_maps(state));
+        let steps = steps_through(system, path, states, instance).collect();
 
         let last = path.steps.len();
-        for (ix, node) in states[last].nodes.iter().enumerate() {
+        for (ix, node) in shown_snapshot(system, &path.states[last]).nodes.iter().enumerate() {
             let message = system.report_internals().declarations.and_then(|it| it.panic(&path.states[last], ix));
             self.ranking.panics.extend(node.state.clone().zip(message.map(str::to_owned)));
         }
-        (states[0].clone().written(), steps(system, path, &states, instance))
+        (shown_snapshot(system, &path.states[0]).written(), steps)
     }
 
     /// A step of the trace, from 1, with the effects that readers see in another system.

@@ -8,7 +8,7 @@
 //!
 //! The model's own note replaces the last two. Otherwise what the property reads comes before any other effect.
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::sessions::kept_session;
 use super::{Labels, Note, Replayed, StepTraits};
@@ -22,7 +22,7 @@ use crate::trace::labels::joins::{joins, only_sends, replies};
 use crate::trace::labels::reads::Relevance;
 use crate::trace::labels::records::{Record, Scope};
 use crate::trace::labels::shown::shown_snapshot;
-use crate::trace::record::part_changes;
+use crate::trace::record::{part_changes, snapshots};
 use crate::trace::{Change, Contrast, Part, Step, Trace, causes_of};
 
 /// The most effects in a note, unless the model names more of them as read.
@@ -51,6 +51,34 @@ impl StepFacts {
     }
 }
 
+/// What each note needs of the whole run. Searching the steps for it would be quadratic.
+struct Overview<'a> {
+    steps: &'a [Step],
+    /// The messages that have steps of their own.
+    shown: FxHashSet<Use<'a>>,
+    /// By node: the index of the last step that names it.
+    last_steps: FxHashMap<&'a str, usize>,
+    /// How many steps change the history.
+    record_count: usize,
+}
+
+impl<'a> Overview<'a> {
+    fn of(steps: &'a [Step]) -> Self {
+        let mut last_steps = FxHashMap::default();
+        for (ix, step) in steps.iter().enumerate() {
+            last_steps.extend(step.action.nodes().into_iter().map(|node| (node, ix)));
+        }
+
+        let shown = steps.iter().filter_map(|step| step.action.message()).collect();
+        Self { steps, shown, last_steps, record_count: steps.iter().filter(|step| changes_history(step)).count() }
+    }
+
+    /// Whether a later step names the node of the step with this index.
+    fn is_followed(&self, ix: usize) -> bool {
+        self.steps[ix].action.place().and_then(|node| self.last_steps.get(node)).is_some_and(|last| *last > ix)
+    }
+}
+
 fn changes_history(step: &Step) -> bool {
     step.changes.iter().any(|change| change.part == Part::History)
 }
@@ -63,8 +91,9 @@ impl Replayed<'_> {
         let action = self.system.action(before, self.path.steps[ix]);
 
         let [old_reading, new_reading] = [before, after].map(|state| {
+            let property = property?;
             let nodes = self.system.snapshot(state).nodes;
-            labeller.reading(property?, nodes.iter().find(|node| Some(&*node.name) == action.place())?)
+            labeller.reading(property, nodes.iter().find(|node| Some(&*node.name) == action.place())?)
         });
         StepFacts {
             own_note: labeller.note(&action, before, after),
@@ -129,8 +158,7 @@ impl Labels {
         self.captions.abbreviate_for(start, steps);
         self.captions.distinguish(start, steps, self.has_internals);
         if let Some(Replayed { system, path, tick_ms: Some(tick_ms) }) = replayed {
-            let states = Vec::from_iter(path.states.iter().map(|state| system.snapshot(state)));
-            self.clock = moments(tick_ms, &states, steps, &self.captions);
+            self.clock = moments(tick_ms, snapshots(system, path), steps, &self.captions);
         }
         if self.lanes.is_empty() {
             self.lanes = start.nodes.iter().map(|node| Lane { name: node.name.clone(), ..Lane::default() }).collect();
@@ -162,18 +190,18 @@ impl Labels {
         self.joins = joins(steps, &causes, &replies);
         self.traits = (0..steps.len()).map(|ix| self.traits_of(&steps[ix], &facts[ix], replies[ix])).collect();
 
-        let shown = steps.iter().filter_map(|step| step.action.message()).collect();
+        let run = Overview::of(steps);
         let recorded = Vec::from_iter(steps.iter().enumerate().map(|(ix, step)| {
             replayed.filter(|_| changes_history(step)).map(|it| it.recorded(ix)).unwrap_or_default()
         }));
         for (ix, (facts, arrival)) in facts.into_iter().zip(arrivals(start, steps, keeps)).enumerate() {
-            let scope = self.scope_of_record(steps, ix, &facts, trace);
+            let scope = self.scope_of_record(&run, ix, &facts, trace);
             let record = replayed
                 .filter(|_| self.has_record(&steps[ix]))
                 .and_then(|it| it.calls(ix).or_else(|| Record::of(&recorded, ix, scope, &self.ranking)))
                 .filter(|record| record.is_decisive || facts.wants_record())
                 .map(|record| record.text);
-            self.notes.push(self.note_of(steps, ix, facts, arrival, record, &shown));
+            self.notes.push(self.note_of(&run, ix, facts, arrival, record));
         }
 
         Self { start: start.clone(), steps: steps.to_vec(), ..self }
@@ -227,7 +255,8 @@ impl Labels {
     }
 
     /// Which changes of the history the step with this index shows.
-    fn scope_of_record(&self, steps: &[Step], ix: usize, facts: &StepFacts, trace: Option<&Trace>) -> Scope {
+    fn scope_of_record(&self, run: &Overview<'_>, ix: usize, facts: &StepFacts, trace: Option<&Trace>) -> Scope {
+        let steps = run.steps;
         match facts.is_record_read {
             // Such a model has named the fields of the history too, so all that it reads is decisive.
             _ if self.finding().is_some_and(|grounds| !grounds.fields.is_empty()) => Scope::Nothing,
@@ -236,7 +265,7 @@ impl Labels {
             }
             Some(true) => Scope::All,
             // Without a property, a record is news only if it is the run's only one.
-            None if steps.iter().filter(|step| changes_history(step)).nth(1).is_none() => Scope::All,
+            None if run.record_count <= 1 => Scope::All,
             Some(false) | None => Scope::Nothing,
         }
     }
@@ -244,21 +273,20 @@ impl Labels {
     /// Joins the parts of the note on the step with this index.
     fn note_of(
         &self,
-        steps: &[Step],
+        run: &Overview<'_>,
         ix: usize,
         facts: StepFacts,
         arrival: Option<String>,
         record: Option<String>,
-        shown: &FxHashSet<Use<'_>>,
     ) -> Note {
+        let Overview { steps, shown, .. } = run;
         let step = &steps[ix];
         let is_own = facts.own_note.as_ref().is_some_and(|own| !own.is_empty() || record.is_none())
             || step.action == Action::Tick;
 
         let is_read = facts.is_noticed.unwrap_or(changes_history(step));
         let matters = is_own || is_read || facts.is_ignored || record.is_some() || self.ranking.is_decisive(step);
-        let mut later_nodes = steps[ix + 1..].iter().flat_map(|later| later.action.nodes());
-        let is_minor = !matters && later_nodes.any(|node| Some(node) == step.action.place());
+        let is_minor = !matters && run.is_followed(ix);
 
         let effect = match facts.own_note.unwrap_or_else(|| self.effect(&steps[..ix], step, shown)) {
             effect if !effect.is_empty() => Some(effect),
