@@ -26,6 +26,7 @@ pub(crate) fn repair(declaration: &mut Declaration) -> Vec<Error> {
     let mut report = |at: &dyn ToTokens, message: String| mistakes.push(Error::new_spanned(at, message));
     declaration.params.here().iter_mut().for_each(|param| bounds(param, &mut report));
     roles(declaration, &mut report);
+    storage(declaration, &mut report);
     types(declaration, &mut report);
     names(declaration, &mut report);
     mistakes
@@ -89,6 +90,27 @@ fn roles(declaration: &mut Declaration, report: &mut Report<'_>) {
     });
     if seen.is_empty() {
         report(&declaration.ident, "a protocol needs a role, as in `role server: Server { number: u8 }`".to_owned());
+    }
+}
+
+/// A node has one disk, so either the macro writes it, or the handlers do.
+fn storage(declaration: &mut Declaration, report: &mut Report<'_>) {
+    if declaration.storage.is_none() {
+        return;
+    }
+    if declaration.actor().is_some() {
+        report(&declaration.storage.take(), "an actor has its own `Storage`: leave out `storage`".to_owned());
+        return;
+    }
+
+    for setup in &mut declaration.setup {
+        let Setup::Role(role) = setup else { continue };
+        let RoleBody::State(_, fields) = &mut role.body else { continue };
+        for field in fields.iter_mut().filter(|field| field.is_saved) {
+            let advice = "write it with `cx.save`, and restore it from `cx.saved()` in `on_start`";
+            report(&field.ident, format!("a protocol with `storage` has no `saved` fields: {advice}"));
+            field.is_saved = false;
+        }
     }
 }
 
@@ -207,6 +229,9 @@ fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     };
     declaration.symmetric.retain(&mut is_role);
     declaration.connections.retain(|connection| connection.roles.iter().all(&mut is_role));
+    if let Some(role) = declaration.symmetric.first().filter(|_| declaration.is_asymmetric) {
+        report(role, "a protocol has either `symmetric` or `asymmetric`".to_owned());
+    }
 
     let properties =
         declaration.properties.iter().filter(|property| property.kind != "assume" && property.kind != "given");

@@ -17,7 +17,7 @@ use crate::syntax::{
 
 const CARD: [&str; 5] = ["name", "title", "source", "modelled", "left_out"];
 
-const KEYWORDS: [&str; 19] = [
+const KEYWORDS: [&str; 22] = [
     "params",
     "deviations",
     "enum",
@@ -26,12 +26,15 @@ const KEYWORDS: [&str; 19] = [
     "let",
     "require",
     "role",
+    "storage",
+    "tagged",
     "history",
     "calls",
     "network",
     "timed",
     "connect",
     "symmetric",
+    "asymmetric",
     "labels",
     "properties",
     "assume",
@@ -58,12 +61,15 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         deviations_attrs: Vec::new(),
         data: Vec::new(),
         setup: Vec::new(),
+        storage: None,
+        is_tagged: false,
         history: None,
         calls: None,
         network: None,
         timed: None,
         connections: Vec::new(),
         symmetric: Vec::new(),
+        is_asymmetric: false,
         labels: None,
         properties: Vec::new(),
         more_properties: None,
@@ -152,6 +158,9 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
             let role = with_shared_fields(role(input, attrs)?, into)?;
             into.setup.push(Setup::Role(Box::new(role)));
         }
+        "storage" => into.storage = Some(ended(input)?),
+        "tagged" => into.is_tagged = true,
+        "asymmetric" => into.is_asymmetric = true,
         "history" => into.history = Some(History { ty: input.parse()?, first: assigned(input)? }),
         "calls" => into.calls = Some(ended(input)?),
         "network" => into.network = Some(ended(input)?),
@@ -309,16 +318,23 @@ fn role(input: ParseStream<'_>, attrs: Vec<Attribute>) -> Result<Role> {
         (input.parse()?, None)
     };
     let name = if let Type::Path(path) = &ty { path.path.get_ident().cloned() } else { None };
+    if take_word(input, "from") {
+        let advice = "expected a plain name: import the type, or give it an alias as in `type Store = Vec<u8>;`";
+        let name = name.ok_or_else(|| Error::new_spanned(&ty, advice))?;
+        let body = RoleBody::State(name, Vec::new());
+        return Ok(Role { attrs, ident, ty, count, body, first_state: Some(ended(input)?) });
+    }
+
     let body = match (assigned(input)?, name) {
         (Some(actor), _) => RoleBody::Actor(actor),
         (None, Some(name)) if input.peek(Token![;]) => RoleBody::State(name, Vec::new()),
         (None, Some(name)) => RoleBody::State(name, list(input, field)?),
         (None, None) => return Err(Error::new_spanned(ty, "expected the name of a new struct")),
     };
-    Ok(Role { attrs, ident, ty, count, body })
+    Ok(Role { attrs, ident, ty, count, body, first_state: None })
 }
 
-/// A role that names the struct of an earlier role gets its fields.
+/// A role that names the type of an earlier role gets its fields, and its first state unless it has its own.
 fn with_shared_fields(mut role: Role, declaration: &Declaration) -> Result<Role> {
     if let RoleBody::State(name, fields) = &mut role.body
         && let Some(first) = declaration.first_role_of(name).filter(|first| first.ident != role.ident)
@@ -328,6 +344,7 @@ fn with_shared_fields(mut role: Role, declaration: &Declaration) -> Result<Role>
             return Err(Error::new(name.span(), format!("the role `{}` defines `{name}`: {advice}", first.ident)));
         }
         *fields = first.fields().to_vec();
+        role.first_state = role.first_state.or_else(|| first.first_state.clone());
     }
     Ok(role)
 }

@@ -22,6 +22,10 @@ pub(crate) struct Declaration {
     pub(crate) data: Vec<Item>,
     /// What makes an instance, in the order of the source.
     pub(crate) setup: Vec<Setup>,
+    /// What handlers save by hand. It takes the place of `saved` fields.
+    pub(crate) storage: Option<Box<Type>>,
+    /// Whether a state is shown inside the name of its role's type.
+    pub(crate) is_tagged: bool,
     pub(crate) history: Option<History>,
     /// The sequential object whose calls are recorded.
     pub(crate) calls: Option<Box<Type>>,
@@ -29,6 +33,8 @@ pub(crate) struct Declaration {
     pub(crate) timed: Option<Timed>,
     pub(crate) connections: Vec<Connection>,
     pub(crate) symmetric: Vec<Ident>,
+    /// Whether the protocol says that no nodes are interchangeable.
+    pub(crate) is_asymmetric: bool,
     pub(crate) labels: Option<TokenStream>,
     pub(crate) properties: Vec<Property>,
     /// A list of properties in the long form.
@@ -85,6 +91,8 @@ pub(crate) struct Role {
     /// `None` for exactly one member.
     pub(crate) count: Option<Expr>,
     pub(crate) body: RoleBody,
+    /// The first state, if the user declares the role's type. The macro then knows none of its fields.
+    pub(crate) first_state: Option<Expr>,
 }
 
 pub(crate) enum RoleBody {
@@ -166,7 +174,8 @@ impl Declaration {
 
     /// The roles that the reductions try as symmetric, if the protocol declares none.
     pub(crate) fn guessed_symmetric(&self) -> impl Iterator<Item = &Role> {
-        self.roles().filter(|role| role.count.is_some() && self.symmetric.is_empty() && self.actor().is_none())
+        let is_open = self.symmetric.is_empty() && !self.is_asymmetric && self.actor().is_none();
+        self.roles().filter(move |role| role.count.is_some() && is_open)
     }
 
     /// The type of the actors, if they are written by hand.

@@ -4,7 +4,7 @@ use std::borrow::Borrow;
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
-use quorate_core::model::{CallFact, ChoiceKey, Commands, Datum};
+use quorate_core::model::{CallFact, ChoiceKey, Commands, Datum, Disk, SaveCompletion, SaveOutcome, WriteAhead};
 use stateright::actor::{Command, Id, Out, model_timeout};
 
 use super::with_calls::FromCall;
@@ -27,9 +27,17 @@ pub trait Roles: Clone + Send + Sync + 'static {
     fn initial_state(&self, id: Id) -> Self::State;
     /// `None` if the role has no saved fields.
     fn saved_fields(state: &Self::State) -> Option<Self::Saved>;
-    fn restore(state: &mut Self::State, saved: Self::Saved);
+    fn restore(state: &mut Self::State, saved: &Self::Saved);
     fn handle(state: &mut Self::State, input: Input<Self>, cx: &mut Context<'_, Self>);
 }
+
+/// A protocol whose handlers save by hand. [`protocol!`](crate::protocol) implements it for one with `storage`.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "the protocol `{Self}` has no `storage`",
+    label = "declare what its nodes save, as in `storage Record;`, or mark fields as `saved`"
+)]
+pub trait HasStorage {}
 
 /// Why a handler runs.
 #[doc(hidden)]
@@ -44,6 +52,23 @@ pub enum Input<P: Roles> {
 pub(super) type Effects<P> =
     Out<Commands<<P as Roles>::Msg, <P as Roles>::Timer, <P as Roles>::Choice, <P as Roles>::Saved>>;
 
+/// What the node knows about a step beside its input.
+pub(super) enum Origin<'a, P: Roles> {
+    /// The node starts or restarts with this storage.
+    Start(Option<&'a P::Saved>),
+    /// A message comes from this node.
+    Sender(Id),
+    /// A timer, a choice or a tick.
+    Local,
+}
+
+/// A fact that a handler has recorded.
+pub(super) struct Recorded<F> {
+    pub(super) fact: F,
+    /// The number of the step's saves that must take effect before the fact counts.
+    pub(super) saves_before: usize,
+}
+
 /// What a handler can read and do. [`protocol!`](crate::protocol) calls it `Cx`.
 ///
 /// It dereferences to the protocol, so a handler reads `cx.params`, `cx.has(deviation)`, the ids of each role and each
@@ -52,9 +77,9 @@ pub(super) type Effects<P> =
 pub struct Context<'a, P: Roles> {
     protocol: &'a P,
     id: Id,
-    sender: Option<Id>,
+    origin: Origin<'a, P>,
     effects: Effects<P>,
-    facts: Vec<P::Fact>,
+    facts: Vec<Recorded<P::Fact>>,
 }
 
 impl<P: Roles> Deref for Context<'_, P> {
@@ -70,12 +95,12 @@ impl<'a, P: Roles> Context<'a, P> {
     pub(super) fn run(
         protocol: &'a P,
         id: Id,
-        sender: Option<Id>,
+        origin: Origin<'a, P>,
         state: &mut P::State,
         input: Input<P>,
-    ) -> (Effects<P>, Vec<P::Fact>) {
+    ) -> (Effects<P>, Vec<Recorded<P::Fact>>) {
         let before = P::saved_fields(state);
-        let mut cx = Self { protocol, id, sender, effects: Out::new(), facts: Vec::new() };
+        let mut cx = Self { protocol, id, origin, effects: Out::new(), facts: Vec::new() };
         P::handle(state, input, &mut cx);
         let mut effects = Out::new();
         if let Some(after) = P::saved_fields(state).filter(|after| Some(after) != before.as_ref()) {
@@ -88,6 +113,16 @@ impl<'a, P: Roles> Context<'a, P> {
     /// The id of this node.
     pub fn id(&self) -> Id {
         self.id
+    }
+
+    /// The protocol, for a reference to it that is kept while the handler uses `cx`.
+    pub fn protocol(&self) -> &'a P {
+        self.protocol
+    }
+
+    /// stateright's [`Out`] with the commands of this step so far, for code that is shared with other actors.
+    pub fn out(&mut self) -> &mut Effects<P> {
+        &mut self.effects
     }
 
     fn own_role(&self) -> &'a [Id] {
@@ -110,7 +145,8 @@ impl<'a, P: Roles> Context<'a, P> {
     /// Outside `on_msg`.
     #[track_caller]
     pub fn sender(&self) -> Id {
-        self.sender.expect("only `on_msg` has a sender")
+        let Origin::Sender(sender) = self.origin else { panic!("only `on_msg` has a sender") };
+        sender
     }
 
     /// Sends a message.
@@ -187,9 +223,72 @@ impl<'a, P: Roles> Context<'a, P> {
         self.effects.choose_random(key, options);
     }
 
+    /// Makes what was saved in the [part](crate::model::StoragePart) with this name survive a power failure, like `fsync`.
+    pub fn sync(&mut self, part: &str) {
+        self.effects.sync(part);
+    }
+
+    /// Like [`sync`](Self::sync), but before every message of this step, including those already sent.
+    pub fn sync_before_sending(&mut self, part: &str) {
+        let mut before = Vec::from_iter(std::mem::take(&mut self.effects));
+        let first_message = before.iter().position(|effect| matches!(effect, Command::Send(..)));
+        let after = before.split_off(first_message.unwrap_or(before.len()));
+
+        self.effects = before.into_iter().collect();
+        self.effects.sync(part);
+        self.effects.append(&mut after.into_iter().collect::<Effects<P>>());
+    }
+
     /// Records a fact in the history, for properties. Handlers cannot read it.
+    ///
+    /// If a crash within the step prevents an earlier [`save`](Self::save) of the handler, it prevents the fact too.
     pub fn record(&mut self, fact: P::OwnFact) {
-        self.facts.push(P::fact(fact));
+        self.add_fact(P::fact(fact));
+    }
+
+    fn add_fact(&mut self, fact: P::Fact) {
+        let saves_before = self.effects.iter().filter(|effect| matches!(effect, Command::Save(_))).count();
+        self.facts.push(Recorded { fact, saves_before });
+    }
+}
+
+/// For a protocol with `storage`.
+impl<'a, P: Roles + HasStorage> Context<'a, P> {
+    /// What the node had saved when it crashed. `None` at the first start, and if it has saved nothing.
+    ///
+    /// # Panics
+    /// Outside `on_start`.
+    #[track_caller]
+    pub fn saved(&self) -> Option<&'a P::Saved> {
+        let Origin::Start(saved) = self.origin else { panic!("only `on_start` can read the storage") };
+        saved
+    }
+
+    /// Replaces what the node has saved. It takes effect after the messages that the handler has sent so far, and a crash
+    /// may come between the two.
+    pub fn save(&mut self, value: P::Saved) {
+        self.effects.save(value);
+    }
+
+    /// Saves before every message of this step, including those already sent. It replaces earlier saves of the step.
+    pub fn save_before_sending(&mut self, value: P::Saved) {
+        self.effects.save_before_sending(value);
+        for recorded in &mut self.facts {
+            recorded.saves_before = 0;
+        }
+    }
+
+    /// Starts a save that can fail. In a later step `on_choice` gets `event(completion)`, and must call
+    /// [`finish_save`](Self::finish_save). Without a budget for `failed_saves`, the save succeeds.
+    ///
+    /// One such save runs at a time. A second call or a crash cancels it, and nothing is written.
+    pub fn try_save(&mut self, value: P::Saved, event: impl Fn(SaveCompletion<P::Saved>) -> P::Choice) {
+        self.effects.try_save(value, event);
+    }
+
+    /// Ends a [`try_save`](Self::try_save): stores the value if the write took effect, and returns what the disk reports.
+    pub fn finish_save(&mut self, completion: &SaveCompletion<P::Saved>) -> SaveOutcome {
+        completion.finish(&mut self.effects)
     }
 }
 
@@ -197,11 +296,11 @@ impl<'a, P: Roles> Context<'a, P> {
 impl<O, A, P: Roles<Fact: FromCall<Operation = O, Answer = A>>> Context<'_, P> {
     /// Records that this node begins a call. If its last call is open, it gives that one up.
     pub fn invoke(&mut self, operation: O) {
-        self.facts.push(FromCall::from_call(CallFact::Invoked(self.id, operation)));
+        self.add_fact(FromCall::from_call(CallFact::Invoked(self.id, operation)));
     }
 
     /// Records that the open call of this node returns.
     pub fn complete(&mut self, answer: A) {
-        self.facts.push(FromCall::from_call(CallFact::Returned(self.id, answer)));
+        self.add_fact(FromCall::from_call(CallFact::Returned(self.id, answer)));
     }
 }

@@ -44,34 +44,8 @@
 //! # fn main() {}
 //! ```
 //!
-//! # `Role`
-//!
-//! Each call of a handler is one atomic step. `self` is the state of the node.
-//!
-//! | handler | runs | if you leave it out |
-//! |---|---|---|
-//! | `on_start(&mut self, cx: &mut Cx)` | at the start, and after each restart. The `saved` fields are already restored | nothing happens |
-//! | `on_msg(&mut self, msg: Msg, cx: &mut Cx)` | when a message arrives | the node ignores all messages |
-//! | `on_timer(&mut self, timer: Timer, cx: &mut Cx)` | when a timer fires | the check fails if a timer fires |
-//! | `on_choice(&mut self, choice: Choice, cx: &mut Cx)` | with one of the options that the node passed to `cx.choose` | the check fails if the node has a choice |
-//! | `on_tick(&mut self, protocol: &YourProtocol)` | in timed mode, when the node's clock ticks. It must not change `saved` fields | nothing happens |
-//!
-//! [`model::Role`](crate::model::Role) is a different trait. You need it only if you write a protocol without the macro.
-//!
-//! # `Cx`
-//!
-//! `Cx` is an alias of [`Context`] for your protocol. A handler does no I/O, and calls these methods instead:
-//!
-//! | to | use |
-//! |---|---|
-//! | send a message | [`send`](Context::send), [`reply`](Context::reply), [`broadcast`](Context::broadcast) |
-//! | name a node | [`id`](Context::id), [`sender`](Context::sender), [`peers`](Context::peers), or a role, as in `cx.server` |
-//! | use a timer | [`set_timer`](Context::set_timer), [`set_timer_ms`](Context::set_timer_ms), [`cancel_timer`](Context::cancel_timer) |
-//! | let the search try several options | [`choose`](Context::choose), [`choose_for`](Context::choose_for) |
-//! | record something for the properties | [`record`](Context::record), [`invoke`](Context::invoke), [`complete`](Context::complete) |
-//! | read a parameter | `cx.params.clients` |
-//! | test whether a deviation is on | `cx.has(Deviation::NoSave)` |
-//! | call a method of your protocol | `cx.is_quorum(votes)` |
+//! Each call of a handler is one step, and `self` is the state of the node. `Cx` is an alias of [`Context`] for your protocol.
+//! The manual lists the handlers, in `docs/macro.md`.
 
 #[cfg(doc)]
 use super::Context;

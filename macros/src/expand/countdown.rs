@@ -2,9 +2,10 @@
 
 use proc_macro2::TokenStream;
 use quote::quote;
+use syn::Type;
 
-use super::roles::{ids, structs, with_structs};
-use crate::syntax::{Declaration, Field};
+use super::roles::{ids, saved_type, structs, with_structs};
+use crate::syntax::{Declaration, Role};
 
 /// The methods, each with its name.
 pub(super) fn methods(declaration: &Declaration) -> [(&'static str, TokenStream); 3] {
@@ -19,7 +20,7 @@ pub(super) fn methods(declaration: &Declaration) -> [(&'static str, TokenStream)
 fn countdown(declaration: &Declaration) -> TokenStream {
     let roles = with_structs(declaration).map(|(role, _)| {
         let ids = ids(role);
-        let fields = role.fields().iter().map(probe);
+        let fields = parts(role).into_iter().map(|(ty, _)| probe(ty));
         quote! {
             if #ids.contains(&id) {
                 return ::quorate::model::Countdown::Never #(.max(#fields::COUNTDOWN))*;
@@ -39,11 +40,10 @@ fn countdown(declaration: &Declaration) -> TokenStream {
 fn count_down_state(declaration: &Declaration) -> TokenStream {
     let state_type = declaration.generated("State");
     let roles = structs(declaration).map(|(role, name)| {
-        let fields = role.fields().iter().map(probe);
-        let idents = role.fields().iter().map(|field| &field.ident);
+        let (fields, places): (Vec<_>, Vec<_>) = parts(role).into_iter().map(|(ty, place)| (probe(ty), place)).unzip();
         quote! {
             if let #state_type::#name(node) = state {
-                #(#fields::count_down(&mut node.#idents, ms);)*
+                #(#fields::count_down(#places, ms);)*
             }
         }
     });
@@ -51,12 +51,15 @@ fn count_down_state(declaration: &Declaration) -> TokenStream {
 }
 
 fn count_down_storage(declaration: &Declaration) -> TokenStream {
-    let saved_type = declaration.generated("Saved");
+    let saved_type = saved_type(declaration);
     let mut body = TokenStream::new();
+    if let Some(storage) = declaration.storage.as_deref().map(probe) {
+        body.extend(quote!(#storage::count_down(saved, ms);));
+    }
     for (role, name) in structs(declaration) {
         for field in role.fields().iter().filter(|field| field.is_saved) {
             let ident = &field.ident;
-            let field = probe(field);
+            let field = probe(&field.ty);
             body.extend(quote! {
                 if let #saved_type::#name { #ident: quorate_value, .. } = saved {
                     #field::count_down(quorate_value, ms);
@@ -67,9 +70,21 @@ fn count_down_storage(declaration: &Declaration) -> TokenStream {
     method(&quote!(fn count_down_storage(&self, saved: &mut #saved_type, ms: u32)), &body)
 }
 
-/// The type whose items depend on whether the field keeps times.
-fn probe(field: &Field) -> TokenStream {
-    let ty = &field.ty;
+/// What may keep times in the state `node` of a role: each type, and a mutable reference to its value.
+fn parts(role: &Role) -> Vec<(&Type, TokenStream)> {
+    let mut parts = Vec::new();
+    for field in role.fields() {
+        let ident = &field.ident;
+        parts.push((&field.ty, quote!(&mut node.#ident)));
+    }
+    if parts.is_empty() {
+        parts.push((&role.ty, quote!(node)));
+    }
+    parts
+}
+
+/// The type whose items depend on whether `ty` keeps times.
+fn probe(ty: &Type) -> TokenStream {
     quote!(::quorate::__private::macros::Field::<#ty>)
 }
 

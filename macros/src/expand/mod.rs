@@ -229,7 +229,10 @@ fn roster(declaration: &Declaration) -> TokenStream {
         let ids = roles::ids(role);
         let adapter = roles::adapter(declaration);
         match &role.body {
-            RoleBody::State(..) => quote!(.role(#name, ::std::vec![member.clone(); #ids.len()])),
+            RoleBody::State(own, _) => {
+                let own = own.to_string();
+                quote!(.role(#name, ::std::vec![member.named(#own); #ids.len()]))
+            }
             RoleBody::Actor(actor) => quote!(.role(#name, #ids.iter().enumerate().map(|(index, &id)| {
                 let peers: ::std::vec::Vec<_> = #ids.iter().copied().filter(|peer| *peer != id).collect();
                 #adapter::actor(#actor)

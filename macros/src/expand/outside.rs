@@ -61,6 +61,7 @@ fn data_types(declaration: &Declaration) -> Vec<Type> {
 
     let of_roles = declaration.roles().filter(|role| is_plain_role(declaration, role)).flat_map(Role::fields);
     types.extend(of_roles.map(|field| field.ty.clone()));
+    types.extend(declaration.storage.as_deref().cloned());
     types.extend(declaration.history.iter().map(|history| Type::clone(&history.ty)));
 
     if declaration.actor().is_none() {

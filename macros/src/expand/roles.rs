@@ -43,6 +43,14 @@ fn saved(role: &Role) -> Vec<&Ident> {
     role.fields().iter().filter(|field| field.is_saved).map(|field| &field.ident).collect()
 }
 
+/// The type of a node's disk.
+pub(super) fn saved_type(declaration: &Declaration) -> TokenStream {
+    match &declaration.storage {
+        Some(storage) => checked(declaration, storage, storage),
+        None => declaration.generated("Saved").into_token_stream(),
+    }
+}
+
 /// The attribute for serde that a field of a role needs, if its type is declared outside the macro.
 fn outside_attribute(declaration: &Declaration, role: &Role, field: &Field) -> Option<Attribute> {
     serde_attribute(declaration, &field.ty).filter(|_| is_plain_role(declaration, role))
@@ -62,12 +70,14 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
         if declaration.declares(name) { input_type(declaration, name) } else { quote!(::quorate::short::#none) }
     });
     let states = states(declaration);
+    let disks = disks(declaration);
     let behaviour = behaviour(declaration, &timer, &choice);
     quote! {
         #[allow(unused_imports)]
         use ::quorate::short::prelude::*;
 
         #states
+        #disks
         #behaviour
 
         /// What a handler can read and do.
@@ -80,7 +90,7 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
         )]
         #[allow(unused_variables)]
         pub(crate) trait Role {
-            /// Runs at the start and after each restart, when the saved fields are restored.
+            /// Runs at the start and after each restart, when the saved fields are restored or `cx.saved()` has the storage.
             fn on_start(&mut self, cx: &mut Cx<'_>) {}
 
             /// Handles a message.
@@ -102,24 +112,74 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
     }
 }
 
-/// A struct for each role, and the enums `State` and `Saved`.
+fn tokens<'a>(idents: impl IntoIterator<Item = &'a Ident>) -> Vec<TokenStream> {
+    idents.into_iter().map(ToTokens::into_token_stream).collect()
+}
+
+/// A struct for each role that has fields, and the enum `State`.
 fn states(declaration: &Declaration) -> TokenStream {
-    let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
+    let state_type = declaration.generated("State");
     let vis = &declaration.vis;
     let generics = Generics::default();
-    let tokens = |idents: Vec<&Ident>| idents.into_iter().map(ToTokens::into_token_stream).collect::<Vec<_>>();
-    let own = structs(declaration).map(|(role, name)| {
+    let own = structs(declaration).filter(|(role, _)| role.first_state.is_none()).map(|(role, name)| {
         let attrs = &role.attrs;
         let derives = derives(&role.attrs, TRAITS);
         let fields = role.fields().iter().map(|field @ Field { attrs, ident, ty, .. }| {
             let serde = outside_attribute(declaration, role, field);
             quote!(#(#attrs)* #serde pub(crate) #ident: #ty)
         });
-        let form = (quote!(Self), tokens(role.fields().iter().map(|field| &field.ident).collect()));
+        let form = (quote!(Self), tokens(role.fields().iter().map(|field| &field.ident)));
         let rename = rename(declaration, name, &generics, [form]);
         quote!(#derives #(#attrs)* #vis struct #name { #(#fields),* } #rename)
     });
     let names: Vec<&Ident> = structs(declaration).map(|(_, name)| name).collect();
+    let forms = names.iter().map(|name| (quote!(Self::#name), vec![quote!(0)]));
+    let rename = rename(declaration, &state_type, &generics, forms);
+    let serialize = serialize_state(declaration, &state_type);
+    let traits = TRAITS.map(|name| format_ident!("{name}"));
+    quote! {
+        #(#own)*
+
+        /// The state of a node, by its role.
+        #[derive(#(#traits),*)]
+        #[allow(missing_docs, clippy::large_enum_variant)]
+        #vis enum #state_type { #(#names(#names)),* }
+        #rename
+        #serialize
+    }
+}
+
+/// How traces show a state: `{"term": 1}`, or with `tagged` `{"Server": {"term": 1}}`, and `"Server"` if it has no fields.
+fn serialize_state(declaration: &Declaration, state_type: &Ident) -> TokenStream {
+    let serde = quote!(::quorate::serde);
+    let arms = structs(declaration).zip(0_u32..).map(|((role, name), index)| {
+        let tag = name.to_string();
+        if !declaration.is_tagged {
+            quote_spanned!(name.span()=> Self::#name(ref node) => #serde::Serialize::serialize(node, serializer))
+        } else if role.fields().is_empty() && role.first_state.is_none() {
+            quote!(Self::#name(_) => serializer.serialize_unit_variant("State", #index, #tag))
+        } else {
+            quote!(Self::#name(ref node) => serializer.serialize_newtype_variant("State", #index, #tag, node))
+        }
+    });
+    quote! {
+        #[automatically_derived]
+        impl #serde::Serialize for #state_type {
+            fn serialize<S: #serde::Serializer>(&self, serializer: S) -> ::core::result::Result<S::Ok, S::Error> {
+                match *self { #(#arms,)* }
+            }
+        }
+    }
+}
+
+/// The enum `Saved`, or for a protocol with `storage` the trait that gives `Cx` its methods for saves.
+fn disks(declaration: &Declaration) -> TokenStream {
+    let Declaration { vis, ident: protocol, .. } = declaration;
+    if declaration.storage.is_some() {
+        return quote!(impl ::quorate::__private::macros::HasStorage for #protocol {});
+    }
+
+    let saved_type = declaration.generated("Saved");
     let saving = || structs(declaration).filter(|(role, _)| !saved(role).is_empty());
     let disks = saving().map(|(role, name)| {
         let fields = role.fields().iter().filter(|field| field.is_saved).map(|field @ Field { ident, ty, .. }| {
@@ -128,21 +188,10 @@ fn states(declaration: &Declaration) -> TokenStream {
         });
         quote!(#name { #(#fields),* })
     });
-    let forms = names.iter().map(|name| (quote!(Self::#name), vec![quote!(0)]));
-    let rename_state = rename(declaration, &state_type, &generics, forms);
     let forms = saving().map(|(role, name)| (quote!(Self::#name), tokens(saved(role))));
-    let rename_saved = rename(declaration, &saved_type, &generics, forms);
+    let rename_saved = rename(declaration, &saved_type, &Generics::default(), forms);
     let derives = derives(&[], TRAITS);
     quote! {
-        #(#own)*
-
-        /// The state of a node, by its role.
-        #derives
-        #[serde(untagged)]
-        #[allow(missing_docs, clippy::large_enum_variant)]
-        #vis enum #state_type { #(#names(#names)),* }
-        #rename_state
-
         /// The saved fields of a node, by its role.
         #derives
         #[allow(missing_docs, clippy::large_enum_variant)]
@@ -152,7 +201,8 @@ fn states(declaration: &Declaration) -> TokenStream {
 }
 
 fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStream) -> TokenStream {
-    let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
+    let state_type = declaration.generated("State");
+    let saved_type = saved_type(declaration);
     let protocol = &declaration.ident;
     let generated = quote!(::quorate::__private::macros);
     let scope = scope(declaration);
@@ -162,10 +212,11 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
             Some(value) => quote!(#ident: #value),
             None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::__private::macros::Initial>::initial()),
         });
+        let state = role.first_state.as_ref().map_or_else(|| quote!(#name { #(#fields),* }), ToTokens::to_token_stream);
         let ids = ids(role);
         quote! {
             if let Some(index) = #ids.iter().position(|member| *member == id) {
-                return #state_type::#name(#name { #(#fields),* });
+                return #state_type::#name(#state);
             }
         }
     });
@@ -175,7 +226,7 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
     });
     let restore = saving().map(|(name, saved)| {
         let values: Vec<Ident> = (0..saved.len()).map(|ix| format_ident!("value{ix}")).collect();
-        quote!((#state_type::#name(node), #saved_type::#name { #(#saved: #values),* }) => { #(node.#saved = #values;)* })
+        quote!((#state_type::#name(node), #saved_type::#name { #(#saved: #values),* }) => { #(node.#saved = ::core::clone::Clone::clone(#values);)* })
     });
     let handlers = structs(declaration).map(|(_, name)| quote_spanned!(name.span()=> #state_type::#name(node) => node));
 
@@ -217,7 +268,7 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
                 match state { #(#save,)* _ => None }
             }
 
-            fn restore(state: &mut #state_type, saved: #saved_type) {
+            fn restore(state: &mut #state_type, saved: &#saved_type) {
                 match (state, saved) { #(#restore)* _ => {} }
             }
 

@@ -269,6 +269,8 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../../models/short/two_phase_commit.rs",
         "../../../models/short/zookeeper_lock.rs",
         "../../../models/locks/version_column.rs",
+        "../../../tests/protocol_macro/disks.rs",
+        "../../../tests/protocol_macro/own_types.rs",
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let sources = files.map(|file| plain(&read(&Path::new("examples/counter/src").join(file))));

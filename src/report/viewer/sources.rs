@@ -87,8 +87,8 @@ fn find_handler(names: &Compiled, variants: &[String]) -> Option<Vec<Excerpt>> {
     let (module, owner) = if names.role.contains("::") {
         split(&names.role)
     } else if names.actor.starts_with("quorate::short::") {
-        // `protocol!` declares a struct for each role, which is its state too.
-        (split(names.protocol).0, names.state.as_str())
+        // The actor of `protocol!` has the name of the role's type.
+        (split(names.protocol).0, names.role.as_str())
     } else {
         // An adapter of the toolkit has the user's type as its parameter.
         let mut types = names.actor.split(['<', '>', ',', ' ']).map(split);
