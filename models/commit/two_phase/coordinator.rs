@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Disk, Role, SaveCompletion, SaveOutcome};
-use quorate::{Id, Out, Rename};
+use quorate::model::{SaveCompletion, SaveOutcome};
+use quorate::{Id, Rename};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Commands, Deviation, Msg, Multicast, Outcome, Overdue, Pick, Record, Sizes, Vote};
+use super::{Choice, Cx, Deviation, Msg, Multicast, Outcome, Record, Role, Timer, Vote};
 
 /// The name of the choice of the next receiver.
 const NEXT: &str = "next";
@@ -15,20 +14,9 @@ const NEXT: &str = "next";
 /// The name of the choice of the coordinator's own vote.
 const WORK: &str = "work";
 
-/// The coordinator of one transaction.
-#[derive(Clone, Debug)]
-pub struct Coordinator {
-    /// The participants. Invariant: not empty.
-    pub participants: BTreeSet<Id>,
-    /// How often it repeats, how it multicasts, whether it forgets.
-    pub sizes: Sizes,
-    /// The active deviations.
-    pub deviations: Deviations<Deviation>,
-}
-
 /// The stage of the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub enum CoordinatorState {
+pub enum Coordinator {
     /// It collects votes. Invariant: its log says `Start`.
     Voting {
         /// The participants that have voted Yes. Invariant: not all participants, since with the last of them it
@@ -54,7 +42,162 @@ pub enum CoordinatorState {
     Committing,
 }
 
-impl CoordinatorState {
+impl Role for Coordinator {
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            None => self.begin(cx),
+            Some(record) => self.recover(*record, cx),
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        match msg {
+            Msg::Yes => self.count(Vote::Yes, cx),
+            Msg::No => self.count(Vote::No, cx),
+            Msg::Query => self.answer(cx),
+            Msg::Ack => self.note_ack(cx),
+            Msg::Prepare | Msg::Commit | Msg::Abort | Msg::Undecided => {}
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Votes => self.give_up(cx),
+            Timer::Acks => self.resend(cx),
+            Timer::Prepare | Timer::Outcome => {}
+        }
+    }
+
+    fn on_choice(&mut self, choice: Choice, cx: &mut Cx) {
+        match choice {
+            Choice::SendTo(to) => self.send_next(to, cx),
+            // All others have voted Yes, and the coordinator votes itself ([BHG] 7.4, step 3). Its vote is its
+            // decision, so that it needs no record of its own.
+            Choice::Vote(Vote::Yes) => self.decide(Outcome::Commit, cx),
+            Choice::Vote(Vote::No) => self.decide(Outcome::Abort, cx),
+            Choice::Logged(write) => self.finish_commit(write, cx),
+        }
+    }
+}
+
+impl Coordinator {
+    /// Phase 1 begins: the coordinator records that it starts, and asks all to vote ([BHG] 7.4, step 1).
+    fn begin(&mut self, cx: &mut Cx) {
+        cx.save(Record::Start);
+        self.multicast(cx);
+    }
+
+    /// Phase 2 begins: with the last Yes it decides to commit, with the first No to abort ([BHG] 7.4, step 3;
+    /// [GL06] section 3: TMCommit, TMAbort).
+    fn count(&mut self, vote: Vote, cx: &mut Cx) {
+        let Self::Voting { yes, .. } = self else { return };
+        let for_commit = vote == Vote::Yes || cx.has(Deviation::IgnoreNo);
+        if !for_commit {
+            self.decide(Outcome::Abort, cx);
+            return;
+        }
+        yes.insert(cx.sender());
+        let all = cx.participant.len();
+        let needed = if cx.has(Deviation::MajorityVotes) { all / 2 + 1 } else { all };
+        if yes.len() >= needed && cx.params.coordinator_votes && !cx.has(Deviation::NoOwnVote) {
+            cx.choose_for(WORK, [Choice::Vote(Vote::Yes), Choice::Vote(Vote::No)]);
+        } else if yes.len() >= needed {
+            self.decide(Outcome::Commit, cx);
+        } else if cx.has(Deviation::DecideEarly) {
+            self.decide(Outcome::Abort, cx);
+        }
+    }
+
+    /// A coordinator that lacks votes for too long aborts ([BHG] 7.4, timeout actions).
+    fn give_up(&mut self, cx: &mut Cx) {
+        if matches!(self, Self::Voting { .. }) {
+            self.decide(Outcome::Abort, cx);
+        }
+    }
+
+    /// Logs the outcome, then sends it ([G78]; [BHG] 7.4, step 3).
+    fn decide(&mut self, outcome: Outcome, cx: &mut Cx) {
+        cx.cancel_timer(Timer::Votes);
+        cx.choose_for(WORK, []);
+        if !cx.has(Deviation::NoDecisionLog) {
+            if outcome == Outcome::Commit && cx.params.fallible_commit {
+                cx.try_save(Record::Commit, Choice::Logged);
+                *self = Self::Committing;
+                return;
+            }
+            cx.save(Record::of(outcome));
+        }
+        self.send_outcome(outcome, cx.participants(), cx);
+    }
+
+    /// The write of the commit record has ended. If it is in doubt, the transaction may be committed, so the
+    /// coordinator recovers from its log before it sends anything.
+    fn finish_commit(&mut self, write: SaveCompletion<Record>, cx: &mut Cx) {
+        let all = cx.participants();
+        match cx.finish_save(&write) {
+            SaveOutcome::Done => self.send_outcome(Outcome::Commit, all, cx),
+            _ if cx.has(Deviation::IgnoreSaveError) => self.send_outcome(Outcome::Commit, all, cx),
+            SaveOutcome::Failed => self.decide(Outcome::Abort, cx),
+            SaveOutcome::InDoubt if cx.has(Deviation::AbortInDoubt) => self.send_outcome(Outcome::Abort, all, cx),
+            SaveOutcome::InDoubt => self.recover(write.read_back().copied().unwrap_or(Record::Start), cx),
+        }
+    }
+
+    /// A coordinator that restarts and finds that it had not decided aborts ([BHG] 7.4, recovery). One that finds its
+    /// outcome resends it, because it does not know which participants have it ([G78]).
+    fn recover(&mut self, record: Record, cx: &mut Cx) {
+        let receivers = if cx.has(Deviation::SilentRecovery) { BTreeSet::new() } else { cx.participants() };
+        match record {
+            Record::Start if cx.has(Deviation::PresumeCommit) => self.decide(Outcome::Commit, cx),
+            Record::Start => self.decide(Outcome::Abort, cx),
+            Record::Commit => self.send_outcome(Outcome::Commit, receivers, cx),
+            Record::Abort => self.send_outcome(Outcome::Abort, receivers, cx),
+            Record::End => *self = Self::Ended,
+            Record::Begun | Record::Prepared => unreachable!("only participants write them"),
+        }
+    }
+
+    fn send_outcome(&mut self, outcome: Outcome, receivers: BTreeSet<Id>, cx: &mut Cx) {
+        *self =
+            Self::Decided { outcome, unsent: receivers, unacked: cx.participants(), resends_left: cx.params.resends };
+        self.multicast(cx);
+    }
+
+    /// Resends the outcome to the participants that have not acknowledged it ([G78]).
+    fn resend(&mut self, cx: &mut Cx) {
+        let Self::Decided { unsent, unacked, resends_left, .. } = self else { return };
+        unsent.clone_from(unacked);
+        *resends_left -= 1;
+        self.multicast(cx);
+    }
+
+    /// Answers a participant that asks for the outcome: with the outcome, if there is one ([BHG] 7.4), and with abort
+    /// once the coordinator has forgotten the transaction ([MLO86]). A participant that asks too early gets the answer
+    /// `Undecided`, and asks again.
+    fn answer(&self, cx: &mut Cx) {
+        match self {
+            Self::Voting { .. } | Self::Committing if cx.params.tells_undecided => {
+                cx.reply(Msg::Undecided);
+            }
+            Self::Voting { .. } | Self::Committing => {}
+            Self::Decided { outcome, .. } => cx.reply(Msg::told(*outcome)),
+            Self::Ended => cx.reply(Msg::Abort),
+        }
+    }
+
+    /// When every participant has the outcome in its log, the coordinator may forget it ([G78]; [MLO86]).
+    fn note_ack(&mut self, cx: &mut Cx) {
+        let Self::Decided { unacked, .. } = self else { return };
+        unacked.remove(&cx.sender());
+        let all_know = unacked.is_empty() || cx.has(Deviation::AckForgets);
+        if all_know && cx.params.forgets {
+            cx.save(Record::End);
+            cx.cancel_timer(Timer::Acks);
+            cx.choose_for(NEXT, []);
+            *self = Self::Ended;
+        }
+    }
+
     /// The remaining receivers and the message of the current multicast.
     fn sending(&mut self) -> Option<(&mut BTreeSet<Id>, Msg)> {
         match self {
@@ -63,213 +206,33 @@ impl CoordinatorState {
             Self::Ended | Self::Committing => None,
         }
     }
-}
 
-impl Role for Coordinator {
-    type Commands = Commands;
-    type State = CoordinatorState;
-
-    fn on_start(&self, _: Id, log: Option<&Record>, out: &mut Out<Commands>) -> CoordinatorState {
-        self.start(log.copied(), out)
-    }
-
-    fn on_msg(&self, _: Id, state: &mut CoordinatorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        match msg {
-            Msg::Yes => self.count(state, src, Vote::Yes, out),
-            Msg::No => self.count(state, src, Vote::No, out),
-            Msg::Query => self.answer(state, src, out),
-            Msg::Ack => self.note_ack(state, src, out),
-            Msg::Prepare | Msg::Commit | Msg::Abort | Msg::Undecided => {}
+    /// Starts to send the message of this stage to all in `unsent`.
+    fn multicast(&mut self, cx: &mut Cx) {
+        if let (Multicast::AtOnce, Some((unsent, msg))) = (cx.params.multicast, self.sending()) {
+            cx.broadcast(std::mem::take(unsent), msg);
         }
+        self.continue_multicast(cx);
     }
 
-    fn on_timeout(&self, _: Id, state: &mut CoordinatorState, timer: &Overdue, out: &mut Out<Commands>) {
-        match timer {
-            Overdue::Votes => self.give_up(state, out),
-            Overdue::Acks => self.resend(state, out),
-            Overdue::Prepare | Overdue::Outcome => {}
+    /// The next send of a multicast.
+    fn send_next(&mut self, to: Id, cx: &mut Cx) {
+        if let Some((unsent, msg)) = self.sending() {
+            unsent.remove(&to);
+            cx.send(to, msg);
         }
+        self.continue_multicast(cx);
     }
 
-    fn on_random(&self, _: Id, state: &mut CoordinatorState, pick: &Pick, out: &mut Out<Commands>) {
-        match *pick {
-            Pick::SendTo(to) => send_next(state, to, out),
-            // All others have voted Yes, and the coordinator votes itself ([BHG] 7.4, step 3). Its vote is its
-            // decision, so that it needs no record of its own.
-            Pick::Vote(Vote::Yes) => *state = self.decide(Outcome::Commit, out),
-            Pick::Vote(Vote::No) => *state = self.decide(Outcome::Abort, out),
-            Pick::Logged(write) => *state = self.finish_commit(write, out),
+    /// Offers the choice of the next receiver. After the last send, starts the timer for the replies.
+    fn continue_multicast(&mut self, cx: &mut Cx) {
+        let unsent = self.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
+        match self {
+            Self::Voting { .. } if unsent.is_empty() => cx.set_timer(Timer::Votes),
+            Self::Decided { resends_left: 1.., .. } if unsent.is_empty() => cx.set_timer(Timer::Acks),
+            _ => {}
         }
+        // An empty set of options closes the choice.
+        cx.choose_for(NEXT, unsent.into_iter().map(Choice::SendTo));
     }
-}
-
-impl Coordinator {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    /// Starts, or recovers from the log.
-    fn start(&self, log: Option<Record>, out: &mut Out<Commands>) -> CoordinatorState {
-        match log {
-            None => self.begin(out),
-            Some(Record::Start) => self.presume(out),
-            Some(Record::Commit) => self.resend_outcome(Outcome::Commit, out),
-            Some(Record::Abort) => self.resend_outcome(Outcome::Abort, out),
-            Some(Record::End) => CoordinatorState::Ended,
-            Some(Record::Begun | Record::Prepared) => unreachable!("only participants write them"),
-        }
-    }
-
-    /// Phase 1 begins: the coordinator records that it starts, and asks all to vote ([BHG] 7.4, step 1).
-    fn begin(&self, out: &mut Out<Commands>) -> CoordinatorState {
-        out.save(Record::Start);
-        let yes = BTreeSet::new();
-        self.multicast(CoordinatorState::Voting { yes, unsent: self.participants.clone() }, out)
-    }
-
-    /// Phase 2 begins: with the last Yes it decides to commit, with the first No to abort ([BHG] 7.4, step 3;
-    /// [GL06] section 3: TMCommit, TMAbort).
-    fn count(&self, state: &mut CoordinatorState, src: Id, vote: Vote, out: &mut Out<Commands>) {
-        let CoordinatorState::Voting { yes, .. } = state else { return };
-        let for_commit = vote == Vote::Yes || self.breaks(Deviation::IgnoreNo);
-        if !for_commit {
-            *state = self.decide(Outcome::Abort, out);
-            return;
-        }
-        yes.insert(src);
-        let all = self.participants.len();
-        let needed = if self.breaks(Deviation::MajorityVotes) { all / 2 + 1 } else { all };
-        if yes.len() >= needed && self.sizes.coordinator_votes && !self.breaks(Deviation::NoOwnVote) {
-            out.choose_random(WORK, vec![Pick::Vote(Vote::Yes), Pick::Vote(Vote::No)]);
-        } else if yes.len() >= needed {
-            *state = self.decide(Outcome::Commit, out);
-        } else if self.breaks(Deviation::DecideEarly) {
-            *state = self.decide(Outcome::Abort, out);
-        }
-    }
-
-    /// A coordinator that lacks votes for too long aborts ([BHG] 7.4, timeout actions).
-    fn give_up(&self, state: &mut CoordinatorState, out: &mut Out<Commands>) {
-        if matches!(state, CoordinatorState::Voting { .. }) {
-            *state = self.decide(Outcome::Abort, out);
-        }
-    }
-
-    /// Logs the outcome, then sends it ([G78]; [BHG] 7.4, step 3).
-    fn decide(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
-        out.cancel_timer(Overdue::Votes);
-        out.remove_random(WORK);
-        if !self.breaks(Deviation::NoDecisionLog) {
-            if outcome == Outcome::Commit && self.sizes.fallible_commit {
-                out.try_save(Record::Commit, Pick::Logged);
-                return CoordinatorState::Committing;
-            }
-            out.save(Record::of(outcome));
-        }
-        self.send_outcome(outcome, self.participants.clone(), out)
-    }
-
-    /// The write of the commit record has ended. If it is in doubt, the transaction may be committed, so the
-    /// coordinator recovers from its log before it sends anything.
-    fn finish_commit(&self, write: SaveCompletion<Record>, out: &mut Out<Commands>) -> CoordinatorState {
-        let all = self.participants.clone();
-        match write.finish(out) {
-            SaveOutcome::Done => self.send_outcome(Outcome::Commit, all, out),
-            _ if self.breaks(Deviation::IgnoreSaveError) => self.send_outcome(Outcome::Commit, all, out),
-            SaveOutcome::Failed => self.decide(Outcome::Abort, out),
-            SaveOutcome::InDoubt if self.breaks(Deviation::AbortInDoubt) => self.send_outcome(Outcome::Abort, all, out),
-            SaveOutcome::InDoubt => self.start(write.read_back().copied().or(Some(Record::Start)), out),
-        }
-    }
-
-    /// A coordinator that restarts and finds that it had not decided aborts ([BHG] 7.4, recovery).
-    fn presume(&self, out: &mut Out<Commands>) -> CoordinatorState {
-        let presumed = if self.breaks(Deviation::PresumeCommit) { Outcome::Commit } else { Outcome::Abort };
-        self.decide(presumed, out)
-    }
-
-    /// A coordinator that restarts and finds its outcome resends it: it does not know which participants have it
-    /// ([G78]).
-    fn resend_outcome(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
-        let receivers =
-            if self.breaks(Deviation::SilentRecovery) { BTreeSet::new() } else { self.participants.clone() };
-        self.send_outcome(outcome, receivers, out)
-    }
-
-    fn send_outcome(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<Commands>) -> CoordinatorState {
-        let unacked = self.participants.clone();
-        let resends_left = self.sizes.resends;
-        self.multicast(CoordinatorState::Decided { outcome, unsent: receivers, unacked, resends_left }, out)
-    }
-
-    /// Resends the outcome to the participants that have not acknowledged it ([G78]).
-    fn resend(&self, state: &mut CoordinatorState, out: &mut Out<Commands>) {
-        let CoordinatorState::Decided { unsent, unacked, resends_left, .. } = state else { return };
-        unsent.clone_from(unacked);
-        *resends_left -= 1;
-        *state = self.multicast(state.clone(), out);
-    }
-
-    /// Answers a participant that asks for the outcome: with the outcome, if there is one ([BHG] 7.4), and with abort
-    /// once the coordinator has forgotten the transaction ([MLO86]). A participant that asks too early gets the answer
-    /// `Undecided`, and asks again.
-    fn answer(&self, state: &CoordinatorState, src: Id, out: &mut Out<Commands>) {
-        match state {
-            CoordinatorState::Voting { .. } | CoordinatorState::Committing if self.sizes.tells_undecided => {
-                out.send(src, Msg::Undecided);
-            }
-            CoordinatorState::Voting { .. } | CoordinatorState::Committing => {}
-            CoordinatorState::Decided { outcome, .. } => out.send(src, Msg::told(*outcome)),
-            CoordinatorState::Ended => out.send(src, Msg::Abort),
-        }
-    }
-
-    /// When every participant has the outcome in its log, the coordinator may forget it ([G78]; [MLO86]).
-    fn note_ack(&self, state: &mut CoordinatorState, src: Id, out: &mut Out<Commands>) {
-        let CoordinatorState::Decided { unacked, .. } = state else { return };
-        unacked.remove(&src);
-        let all_know = unacked.is_empty() || self.breaks(Deviation::AckForgets);
-        if all_know && self.sizes.forgets {
-            out.save(Record::End);
-            out.cancel_timer(Overdue::Acks);
-            out.remove_random(NEXT);
-            *state = CoordinatorState::Ended;
-        }
-    }
-
-    /// Starts to send the message of `state` to all in its `unsent`.
-    fn multicast(&self, mut state: CoordinatorState, out: &mut Out<Commands>) -> CoordinatorState {
-        if let (Multicast::AtOnce, Some((unsent, msg))) = (self.sizes.multicast, state.sending()) {
-            out.broadcast(&*unsent, &msg);
-            unsent.clear();
-        }
-        continue_multicast(&mut state, out);
-        state
-    }
-}
-
-/// The next send of a multicast.
-fn send_next(state: &mut CoordinatorState, to: Id, out: &mut Out<Commands>) {
-    if let Some((unsent, msg)) = state.sending() {
-        unsent.remove(&to);
-        out.send(to, msg);
-    }
-    continue_multicast(state, out);
-}
-
-/// Offers the choice of the next receiver. After the last send, starts the timer for the replies.
-fn continue_multicast(state: &mut CoordinatorState, out: &mut Out<Commands>) {
-    let unsent = state.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
-    let wait = match state {
-        CoordinatorState::Voting { .. } => Some(Overdue::Votes),
-        CoordinatorState::Decided { resends_left: 1.., .. } => Some(Overdue::Acks),
-        CoordinatorState::Decided { resends_left: 0, .. } | CoordinatorState::Ended | CoordinatorState::Committing => {
-            None
-        }
-    };
-    if let (true, Some(overdue)) = (unsent.is_empty(), wait) {
-        out.set_timer(overdue, model_timeout());
-    }
-    // An empty set of options closes the choice.
-    out.choose_random(NEXT, unsent.into_iter().map(Pick::SendTo).collect());
 }

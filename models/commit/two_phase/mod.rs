@@ -1,5 +1,11 @@
 //! Two-phase commit: one coordinator asks all participants to vote, and all carry out what it decides.
 //!
+//! How can several databases commit one transaction, so that all do or none does, even if they crash?
+//!
+//! The coordinator sends Prepare to two participants. Each logs `Prepared` and votes Yes. The coordinator logs `Commit`,
+//! which decides the transaction, and then sends Commit. If it crashes before that write, it aborts when it restarts.
+//! A participant that has voted Yes cannot know which of the two has happened, so it must wait and ask.
+//!
 //! # Source
 //!
 //! J. Gray, *Notes on Data Base Operating Systems* (1978), on two-phase commit \[G78\]; P. Bernstein, V. Hadzilacos and
@@ -40,11 +46,9 @@ mod participant;
 mod properties;
 
 use quorate::model::{Assumption, Environment, Facts, Gather, Hints, SaveCompletion, Step};
-use quorate::{Id, Rename};
-use serde::Serialize;
 
-pub use coordinator::{Coordinator, CoordinatorState};
-pub use participant::{Participant, ParticipantState};
+pub use coordinator::Coordinator;
+pub use participant::Participant;
 
 use super::decision::{Multicast, Outcome, Vote};
 use super::ledger::{Fact, Ledger};
@@ -172,7 +176,7 @@ quorate::protocol! {
     }
 
     /// A timeout.
-    enum Overdue {
+    enum Timer {
         /// Participant: Prepare has not come, or the work takes too long.
         Prepare,
         /// Participant: the outcome has not come.
@@ -185,7 +189,7 @@ quorate::protocol! {
 
     /// A non-deterministic choice of a node.
     #[derive(Copy)]
-    enum Pick {
+    enum Choice {
         /// Coordinator: the next receiver of a multicast.
         SendTo(Id),
         /// Participant, or a coordinator that votes: its vote.
@@ -194,17 +198,9 @@ quorate::protocol! {
         Logged(SaveCompletion<Record>),
     }
 
-    role coordinator: TwoPhaseActor = TwoPhaseActor::Coordinator(Coordinator {
-        participants: participant.iter().copied().gather(),
-        sizes: params.clone(),
-        deviations,
-    });
-    role participant: [TwoPhaseActor; params.participants] = TwoPhaseActor::Participant(Participant {
-        coordinator,
-        peers: peers.into_iter().gather(),
-        sizes: params.clone(),
-        deviations,
-    });
+    role coordinator: Coordinator from Coordinator::Voting { yes: BTreeSet::new(), unsent: protocol.participants() };
+    role participant: [Participant; params.participants] from Participant::Working;
+    storage Record;
     symmetric participant;
     history Ledger =
         Ledger::new(participant.iter().copied().chain(params.coordinator_votes.then_some(coordinator)).gather());
@@ -218,18 +214,18 @@ quorate::protocol! {
             Msg::Undecided => "no outcome yet",
         }
         timer {
-            Overdue::Prepare => "Prepare is overdue",
-            Overdue::Outcome => "the outcome is overdue",
-            Overdue::Votes => "votes are overdue",
-            Overdue::Acks => "acknowledgements are overdue",
+            Timer::Prepare => "Prepare is overdue",
+            Timer::Outcome => "the outcome is overdue",
+            Timer::Votes => "votes are overdue",
+            Timer::Acks => "acknowledgements are overdue",
         }
         choice {
-            Pick::SendTo(to) => "sends next to {to:?}",
-            Pick::Vote(vote) => "votes {vote:?}",
+            Choice::SendTo(to) => "sends next to {to:?}",
+            Choice::Vote(vote) => "votes {vote:?}",
         }
         lane {
-            State::Coordinator(CoordinatorState::Voting { yes, .. }) => ("Voting, {} Yes", yes.len()),
-            State::Coordinator(CoordinatorState::Decided { outcome, .. }) => "Decided {outcome:?}",
+            State::Coordinator(Coordinator::Voting { yes, .. }) => ("Voting, {} Yes", yes.len()),
+            State::Coordinator(Coordinator::Decided { outcome, .. }) => "Decided {outcome:?}",
             State::Coordinator(other) => "{other:?}",
         }
     }
@@ -241,7 +237,7 @@ quorate::protocol! {
             vec![properties::enough_resends()]
         }
 
-        fn observe(&self, step: &Step<'_, TwoPhaseActor>, facts: &mut Facts<Fact>) {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             properties::observe(self.coordinator, step, facts);
         }
 
@@ -274,6 +270,12 @@ quorate::protocol! {
     }
 }
 
+impl TwoPhase {
+    fn participants(&self) -> BTreeSet<Id> {
+        self.participant.iter().copied().gather()
+    }
+}
+
 impl Record {
     /// The record that stores `outcome`.
     fn of(outcome: Outcome) -> Self {
@@ -303,26 +305,5 @@ impl Msg {
     }
 }
 
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Overdue, Pick, Record>;
-
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum TwoPhaseActor {
-        /// The coordinator.
-        Coordinator(Coordinator),
-        /// It votes, and carries out what is decided.
-        Participant(Participant),
-    }
-
-    /// The volatile state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of the coordinator.
-        Coordinator(CoordinatorState),
-        /// The state of a participant.
-        Participant(ParticipantState),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<TwoPhase>;

@@ -2,32 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out, Rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Commands, Deviation, Msg, Outcome, Overdue, Pick, Record, Sizes, Vote};
+use super::{Choice, Cx, Deviation, Msg, Outcome, Record, Role, Timer, Vote};
 
 /// The name of the choice between Yes and No.
 const WORK: &str = "work";
 
-/// A participant of one transaction.
-#[derive(Clone, Debug)]
-pub struct Participant {
-    /// The coordinator.
-    pub coordinator: Id,
-    /// The other participants.
-    pub peers: BTreeSet<Id>,
-    /// How often it queries, and which nodes.
-    pub sizes: Sizes,
-    /// The active deviations.
-    pub deviations: Deviations<Deviation>,
-}
-
 /// The state of a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub enum ParticipantState {
+pub enum Participant {
     /// It has not voted, and may still abort on its own. Invariant: its log says nothing.
     Working,
     /// It has voted Yes and is uncertain. Invariant: its log says `Prepared`.
@@ -43,196 +28,177 @@ pub enum ParticipantState {
 }
 
 impl Role for Participant {
-    type Commands = Commands;
-    type State = ParticipantState;
-
     /// Starts, or recovers from the log (\[BHG\] 7.4, recovery). Without a logged vote it may still abort, and does so if
     /// its work is lost. After a Yes it must query. Otherwise it knows the outcome.
-    fn on_start(&self, _: Id, log: Option<&Record>, out: &mut Out<Commands>) -> ParticipantState {
-        match log {
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
             None => {
-                if self.sizes.lost_work {
-                    out.save(Record::Begun);
+                if cx.params.lost_work {
+                    cx.save(Record::Begun);
                 }
-                self.work(out)
+                cx.set_timer(Timer::Prepare);
             }
-            Some(Record::Begun) if self.breaks(Deviation::VoteForLostWork) => self.work(out),
+            Some(Record::Begun) if cx.has(Deviation::VoteForLostWork) => cx.set_timer(Timer::Prepare),
             Some(Record::Begun) => {
-                out.save(Record::Abort);
-                ParticipantState::Decided(Outcome::Abort)
+                cx.save(Record::Abort);
+                *self = Self::Decided(Outcome::Abort);
             }
             Some(Record::Prepared) => {
-                self.send_queries(out);
-                self.wait_for_outcome(self.sizes.queries, BTreeSet::new(), out)
+                send_queries(cx);
+                self.wait_for_outcome(cx.params.queries, BTreeSet::new(), cx);
             }
-            Some(Record::Commit) => ParticipantState::Decided(Outcome::Commit),
-            Some(Record::Abort) => ParticipantState::Decided(Outcome::Abort),
+            Some(Record::Commit) => *self = Self::Decided(Outcome::Commit),
+            Some(Record::Abort) => *self = Self::Decided(Outcome::Abort),
             Some(Record::Start | Record::End) => unreachable!("only the coordinator writes them"),
         }
     }
 
-    fn on_msg(&self, _: Id, state: &mut ParticipantState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Prepare => self.prepare(state, out),
-            Msg::Commit => self.learn(state, src, Outcome::Commit, out),
-            Msg::Abort => self.learn(state, src, Outcome::Abort, out),
-            Msg::Query => self.answer_peer(state, src, out),
-            Msg::Undecided => self.ask_later(state, out),
+            Msg::Prepare => self.prepare(cx),
+            Msg::Commit => self.learn(Outcome::Commit, cx),
+            Msg::Abort => self.learn(Outcome::Abort, cx),
+            Msg::Query => self.answer_peer(cx),
+            Msg::Undecided => self.ask_later(cx),
             Msg::Yes | Msg::No | Msg::Ack => {}
         }
     }
 
-    fn on_timeout(&self, _: Id, state: &mut ParticipantState, timer: &Overdue, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
-            Overdue::Prepare => self.give_up(state, out),
-            Overdue::Outcome => self.ask(state, out),
-            Overdue::Votes | Overdue::Acks => {}
+            Timer::Prepare => self.give_up(cx),
+            Timer::Outcome => self.ask(cx),
+            Timer::Votes | Timer::Acks => {}
         }
     }
 
-    fn on_random(&self, _: Id, state: &mut ParticipantState, pick: &Pick, out: &mut Out<Commands>) {
-        let Pick::Vote(vote) = *pick else { unreachable!("a participant chooses only its vote") };
-        self.vote(state, vote, out);
+    fn on_choice(&mut self, choice: Choice, cx: &mut Cx) {
+        let Choice::Vote(vote) = choice else { unreachable!("a participant chooses only its vote") };
+        self.vote(vote, cx);
     }
 }
 
 impl Participant {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    fn work(&self, out: &mut Out<Commands>) -> ParticipantState {
-        out.set_timer(Overdue::Prepare, model_timeout());
-        ParticipantState::Working
-    }
-
     /// Asked to vote, it does its work; one that has aborted on its own votes No (\[BHG\] 7.4, step 2).
-    fn prepare(&self, state: &ParticipantState, out: &mut Out<Commands>) {
-        match state {
-            ParticipantState::Working => {
-                out.choose_random(WORK, vec![Pick::Vote(Vote::Yes), Pick::Vote(Vote::No)]);
+    fn prepare(&self, cx: &mut Cx) {
+        match self {
+            Self::Working => {
+                cx.choose_for(WORK, [Choice::Vote(Vote::Yes), Choice::Vote(Vote::No)]);
             }
-            ParticipantState::Decided(Outcome::Abort) => out.send(self.coordinator, Msg::No),
-            ParticipantState::Prepared { .. } | ParticipantState::Decided(Outcome::Commit) => {}
+            Self::Decided(Outcome::Abort) => cx.send(cx.coordinator, Msg::No),
+            Self::Prepared { .. } | Self::Decided(Outcome::Commit) => {}
         }
     }
 
     /// The vote is in the log before it is sent (\[BHG\] 7.4, step 2; \[GL06\] section 3: RMPrepare).
-    fn vote(&self, state: &mut ParticipantState, vote: Vote, out: &mut Out<Commands>) {
-        out.cancel_timer(Overdue::Prepare);
+    fn vote(&mut self, vote: Vote, cx: &mut Cx) {
+        cx.cancel_timer(Timer::Prepare);
         match vote {
             Vote::Yes => {
-                if !self.breaks(Deviation::NoPreparedLog) {
-                    out.save(Record::Prepared);
+                if !cx.has(Deviation::NoPreparedLog) {
+                    cx.save(Record::Prepared);
                 }
-                out.send(self.coordinator, Msg::Yes);
-                *state = self.wait_for_outcome(self.sizes.queries, BTreeSet::new(), out);
+                cx.send(cx.coordinator, Msg::Yes);
+                self.wait_for_outcome(cx.params.queries, BTreeSet::new(), cx);
             }
             Vote::No => {
-                if !self.breaks(Deviation::NoAbortLog) {
-                    out.save(Record::Abort);
+                if !cx.has(Deviation::NoAbortLog) {
+                    cx.save(Record::Abort);
                 }
-                out.send(self.coordinator, Msg::No);
-                *state = ParticipantState::Decided(Outcome::Abort);
+                cx.send(cx.coordinator, Msg::No);
+                *self = Self::Decided(Outcome::Abort);
             }
         }
     }
 
     /// A participant that has not voted may abort on its own (\[BHG\] 7.4, timeout actions; \[GL06\] section 3:
     /// RMChooseToAbort).
-    fn give_up(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
-        if *state == ParticipantState::Working {
-            self.decide(state, Outcome::Abort, out);
+    fn give_up(&mut self, cx: &mut Cx) {
+        if *self == Self::Working {
+            self.decide(Outcome::Abort, cx);
         }
     }
 
     /// A participant that has voted Yes may not decide on its own: it asks (\[BHG\] 7.4, timeout actions).
-    fn ask(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
-        let ParticipantState::Prepared { queries_left, asked_by } = state.clone() else { return };
-        if self.breaks(Deviation::CommitOnTimeout) {
-            return self.decide(state, Outcome::Commit, out);
+    fn ask(&mut self, cx: &mut Cx) {
+        let Self::Prepared { queries_left, asked_by } = self.clone() else { return };
+        if cx.has(Deviation::CommitOnTimeout) {
+            return self.decide(Outcome::Commit, cx);
         }
-        if self.breaks(Deviation::AbortAfterYes) {
-            return self.decide(state, Outcome::Abort, out);
+        if cx.has(Deviation::AbortAfterYes) {
+            return self.decide(Outcome::Abort, cx);
         }
-        self.send_queries(out);
-        *state = self.wait_for_outcome(queries_left - 1, asked_by, out);
+        send_queries(cx);
+        self.wait_for_outcome(queries_left - 1, asked_by, cx);
     }
 
     /// The participant asked before there was an outcome, and will ask once more. If it has also asked its peers, it
     /// need not: they send the outcome when they know it.
-    fn ask_later(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
-        if let ParticipantState::Prepared { queries_left, asked_by } = state.clone()
-            && !self.sizes.cooperative
+    fn ask_later(&mut self, cx: &mut Cx) {
+        if let Self::Prepared { queries_left, asked_by } = self.clone()
+            && !cx.params.cooperative
         {
-            *state = self.wait_for_outcome((queries_left + 1).min(self.sizes.queries), asked_by, out);
+            self.wait_for_outcome((queries_left + 1).min(cx.params.queries), asked_by, cx);
         }
     }
 
-    fn send_queries(&self, out: &mut Out<Commands>) {
-        out.send(self.coordinator, Msg::Query);
-        if self.sizes.cooperative {
-            out.broadcast(&self.peers, &Msg::Query);
-        }
-    }
-
-    fn wait_for_outcome(
-        &self,
-        queries_left: usize,
-        asked_by: BTreeSet<Id>,
-        out: &mut Out<Commands>,
-    ) -> ParticipantState {
+    fn wait_for_outcome(&mut self, queries_left: usize, asked_by: BTreeSet<Id>, cx: &mut Cx) {
         if queries_left > 0 {
-            out.set_timer(Overdue::Outcome, model_timeout());
+            cx.set_timer(Timer::Outcome);
         }
-        ParticipantState::Prepared { queries_left, asked_by }
+        *self = Self::Prepared { queries_left, asked_by };
     }
 
     /// Handles an outcome. An uncertain participant applies it. Every copy from the coordinator is acknowledged (\[BHG\]
     /// 7.4, step 4; \[G78\]).
-    fn learn(&self, state: &mut ParticipantState, src: Id, outcome: Outcome, out: &mut Out<Commands>) {
-        let obeyed = match (&*state, outcome) {
-            (ParticipantState::Prepared { .. }, _) | (ParticipantState::Working, Outcome::Abort) => true,
-            (ParticipantState::Working, Outcome::Commit) => self.breaks(Deviation::CommitWithoutPrepare),
-            (ParticipantState::Decided(Outcome::Commit), Outcome::Abort) => {
-                self.breaks(Deviation::AbortOverridesCommit)
-            }
-            (ParticipantState::Decided(_), _) => false,
+    fn learn(&mut self, outcome: Outcome, cx: &mut Cx) {
+        let obeyed = match (&*self, outcome) {
+            (Self::Prepared { .. }, _) | (Self::Working, Outcome::Abort) => true,
+            (Self::Working, Outcome::Commit) => cx.has(Deviation::CommitWithoutPrepare),
+            (Self::Decided(Outcome::Commit), Outcome::Abort) => cx.has(Deviation::AbortOverridesCommit),
+            (Self::Decided(_), _) => false,
         };
         if obeyed {
-            self.decide(state, outcome, out);
+            self.decide(outcome, cx);
         }
-        if src == self.coordinator && *state == ParticipantState::Decided(outcome) {
-            out.send(self.coordinator, Msg::Ack);
+        if cx.sender() == cx.coordinator && *self == Self::Decided(outcome) {
+            cx.send(cx.coordinator, Msg::Ack);
         }
     }
 
     /// The outcome is in the log before it is acknowledged (\[G78\]).
-    fn decide(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<Commands>) {
-        if outcome == Outcome::Abort || !self.breaks(Deviation::NoCommitLog) {
-            out.save(Record::of(outcome));
+    fn decide(&mut self, outcome: Outcome, cx: &mut Cx) {
+        if outcome == Outcome::Abort || !cx.has(Deviation::NoCommitLog) {
+            cx.save(Record::of(outcome));
         }
-        out.cancel_timer(Overdue::Prepare);
-        out.cancel_timer(Overdue::Outcome);
-        out.remove_random(WORK);
-        if let ParticipantState::Prepared { asked_by, .. } = &*state {
-            out.broadcast(asked_by, &Msg::told(outcome));
+        cx.cancel_timer(Timer::Prepare);
+        cx.cancel_timer(Timer::Outcome);
+        cx.choose_for(WORK, []);
+        if let Self::Prepared { asked_by, .. } = &*self {
+            cx.broadcast(asked_by, Msg::told(outcome));
         }
-        *state = ParticipantState::Decided(outcome);
+        *self = Self::Decided(outcome);
     }
 
     /// Cooperative termination (\[BHG\] 7.4): answers a peer's query. A decided participant sends the outcome. One that
     /// has not voted aborts first. An uncertain one answers when it learns the outcome.
-    fn answer_peer(&self, state: &mut ParticipantState, src: Id, out: &mut Out<Commands>) {
-        match state {
-            ParticipantState::Working => {
-                self.decide(state, Outcome::Abort, out);
-                out.send(src, Msg::Abort);
+    fn answer_peer(&mut self, cx: &mut Cx) {
+        match self {
+            Self::Working => {
+                self.decide(Outcome::Abort, cx);
+                cx.reply(Msg::Abort);
             }
-            ParticipantState::Prepared { asked_by, .. } => {
-                asked_by.insert(src);
+            Self::Prepared { asked_by, .. } => {
+                asked_by.insert(cx.sender());
             }
-            ParticipantState::Decided(outcome) => out.send(src, Msg::told(*outcome)),
+            Self::Decided(outcome) => cx.reply(Msg::told(*outcome)),
         }
+    }
+}
+
+fn send_queries(cx: &mut Cx) {
+    cx.send(cx.coordinator, Msg::Query);
+    if cx.params.cooperative {
+        cx.broadcast(cx.peers(), Msg::Query);
     }
 }

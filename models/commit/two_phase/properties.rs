@@ -6,9 +6,7 @@ use quorate::Id;
 use quorate::model::{Assumption, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
-use super::{
-    CoordinatorState, Fact, Ledger, Msg, Overdue, ParticipantState, Pick, Record, State, TwoPhase, TwoPhaseActor,
-};
+use super::{Choice, Coordinator, Fact, Ledger, Member, Msg, Participant, Record, State, Timer, TwoPhase};
 use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{Excuse, Offence};
 use crate::commit::properties::{self, Deciding, Judged};
@@ -31,13 +29,13 @@ impl Judged for TwoPhase {
 /// The protocol repeats queries and outcomes without limit. A model with neither is a protocol without retransmission.
 pub(super) fn enough_resends() -> Assumption<TwoPhase> {
     let broken = Condition::by_world(|protocol: &TwoPhase, world: &World<'_, TwoPhase>| {
-        let Some(State::Coordinator(CoordinatorState::Decided { resends_left: 0, unsent, .. })) =
+        let Some(State::Coordinator(Coordinator::Decided { resends_left: 0, unsent, .. })) =
             world.nodes[COORDINATOR].state
         else {
             return None;
         };
         let asks_later = protocol.params.queries > 0 && !protocol.params.cooperative;
-        let is_stranded = |node: &&Node<'_, TwoPhaseActor>| {
+        let is_stranded = |node: &&Node<'_, Member>| {
             waits_without_query(protocol, node)
                 && !unsent.contains(&node.id)
                 && !world.in_flight.iter().any(|it| match it.msg {
@@ -55,20 +53,20 @@ pub(super) fn enough_resends() -> Assumption<TwoPhase> {
 }
 
 /// Whether a node is a participant that may need the outcome, and cannot ask for it any more.
-fn waits_without_query(protocol: &TwoPhase, node: &Node<'_, TwoPhaseActor>) -> bool {
+fn waits_without_query(protocol: &TwoPhase, node: &Node<'_, Member>) -> bool {
     match node.state {
-        Some(State::Participant(ParticipantState::Prepared { queries_left, .. })) => *queries_left == 0,
+        Some(State::Participant(Participant::Prepared { queries_left, .. })) => *queries_left == 0,
         // It gets its queries when it votes Yes, or when it restarts.
-        Some(State::Participant(ParticipantState::Working)) | None => protocol.params.queries == 0,
-        Some(State::Participant(ParticipantState::Decided(_)) | State::Coordinator(_)) => false,
+        Some(State::Participant(Participant::Working)) | None => protocol.params.queries == 0,
+        Some(State::Participant(Participant::Decided(_)) | State::Coordinator(_)) => false,
     }
 }
 
 /// Pushes the facts of a step: votes and reasons first, since what is decided in the same step may rest on
 /// them.
-pub(super) fn observe(coordinator: Id, step: &Step<'_, TwoPhaseActor>, facts: &mut Facts<Fact>) {
+pub(super) fn observe(coordinator: Id, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     // A crash may come between the vote and its message.
-    if matches!(step.cause, Cause::Choose(Pick::Vote(Vote::No))) && step.sent.is_empty() {
+    if matches!(step.cause, Cause::Choose(Choice::Vote(Vote::No))) && step.sent.is_empty() {
         facts.push(Fact::Excused(Excuse::No));
     }
     for envelope in step.sent {
@@ -89,20 +87,20 @@ pub(super) fn observe(coordinator: Id, step: &Step<'_, TwoPhaseActor>, facts: &m
         }
     }
     match step.cause {
-        Cause::Timeout(Overdue::Prepare | Overdue::Votes) => facts.push(Fact::Excused(Excuse::Overdue)),
+        Cause::Timeout(Timer::Prepare | Timer::Votes) => facts.push(Fact::Excused(Excuse::Overdue)),
         Cause::Restart if step.stored_before == Some(&Record::Begun) => {
             facts.push(Fact::Lost(step.node));
             facts.push(Fact::Excused(Excuse::LostWork));
         }
-        Cause::Choose(Pick::Vote(vote)) if step.node == coordinator => {
+        Cause::Choose(Choice::Vote(vote)) if step.node == coordinator => {
             facts.push(Fact::Voted(coordinator, *vote));
             facts.extend((*vote == Vote::No).then_some(Fact::Excused(Excuse::No)));
         }
-        Cause::Choose(Pick::Logged(write)) if write.read_back().is_none() => {
+        Cause::Choose(Choice::Logged(write)) if write.read_back().is_none() => {
             facts.push(Fact::Excused(Excuse::LogFailed));
         }
         Cause::Restart if step.node == coordinator => facts.push(Fact::Excused(Excuse::Restart)),
-        Cause::Timeout(Overdue::Outcome | Overdue::Acks)
+        Cause::Timeout(Timer::Outcome | Timer::Acks)
         | Cause::Start
         | Cause::Restart
         | Cause::Deliver { .. }
@@ -119,7 +117,7 @@ fn logged(log: Option<&Record>) -> Option<Outcome> {
 /// The outcome on which a participant acts.
 fn decided(state: Option<&State>) -> Option<Outcome> {
     match state? {
-        State::Participant(ParticipantState::Decided(outcome)) => Some(*outcome),
+        State::Participant(Participant::Decided(outcome)) => Some(*outcome),
         State::Participant(_) | State::Coordinator(_) => None,
     }
 }
@@ -188,7 +186,7 @@ fn acknowledged_logged() -> Property<TwoPhase> {
 
 /// Whether a participant that is up has decided; `None` for all other nodes. This reads the volatile state; other
 /// properties cover the log. A participant that restarts with an empty log is undecided.
-fn up_and_decided(_: &TwoPhase, node: &Node<'_, TwoPhaseActor>) -> Option<bool> {
+fn up_and_decided(_: &TwoPhase, node: &Node<'_, Member>) -> Option<bool> {
     let is_participant = node.id != Id::from(COORDINATOR);
     (is_participant && node.state.is_some()).then(|| decided(node.state).is_some())
 }
