@@ -22,6 +22,7 @@ quorate::protocol! {
     asymmetric;
 
     always incomplete(tally) { tally.len() < 4 }
+    always silent(novice) { **novice == Voter::Silent }
     always counted(veteran, novice) { **veteran == Voter::Voted { times: 6 } && **novice == Voter::Voted { times: 1 } }
 }
 
@@ -48,9 +49,12 @@ fn a_role_starts_from_its_own_state_or_from_that_of_the_earlier_role() {
 
 #[test]
 fn the_evidence_has_the_whole_state() {
-    let printed = run(entry::<Poll>(), "check poll --property incomplete");
-    assert_has(&printed, "incomplete is violated after 4 steps: tally.");
-    assert_has(&printed, "voter0, voter1, veteran, novice");
+    assert_has(&run(entry::<Poll>(), "check poll --property silent"), "novice.state = Voted");
+}
+
+#[test]
+fn messages_through_out_reach_a_role_that_is_an_alias() {
+    assert_has(&run(entry::<Poll>(), "check poll --property incomplete"), "incomplete is violated after 4 steps");
 }
 
 #[test]
