@@ -10,6 +10,7 @@ mod architecture;
 mod counter;
 mod defaults;
 mod derived;
+mod disks;
 mod each;
 #[allow(dead_code, reason = "its `main`")]
 #[path = "../../examples/counter/src/bin/first.rs"]
@@ -20,6 +21,7 @@ mod names;
 mod notes;
 mod outside;
 mod own_pairs;
+mod own_types;
 mod parts;
 mod python;
 mod refinement;
