@@ -1,22 +1,14 @@
 //! `Acceptor`, and `Learner`, whose `learn` it calls.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
 
-use super::{Commands, Exception, Msg, Sizes, Value, ask, exception_of, id_of, reply_in, sorted};
+use super::{Cx, Exception, Msg, Role, Value, ask, exception_of, id_of, reply_in, sorted};
 use crate::stores::zookeeper::{Command, NewPath, Path, Reply};
-
-/// `Acceptor` and `Learner` of one node.
-#[derive(Clone, Debug)]
-pub struct Acceptor {
-    pub(super) ensemble: Id,
-    pub(super) sizes: Sizes,
-}
 
 /// The progress of `accept`, with the value of its proposal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum AcceptorState {
+pub enum Acceptor {
     /// It has no proposal yet.
     Idle,
     /// Creates the node of its acceptance.
@@ -40,7 +32,7 @@ pub enum AcceptorState {
     },
 }
 
-impl AcceptorState {
+impl Acceptor {
     /// The value of the proposal that the node has accepted.
     pub(super) fn accepted(&self) -> Option<Value> {
         match self {
@@ -59,8 +51,6 @@ impl AcceptorState {
     }
 }
 
-type Output = Out<Commands>;
-
 /// The path of a node's acceptance.
 fn acceptance_path(me: Id) -> NewPath {
     const PATHS: [&str; 4] = ["/acceptances/0", "/acceptances/1", "/acceptances/2", "/acceptances/3"];
@@ -74,36 +64,30 @@ fn decision_path(me: Id) -> &'static str {
 }
 
 impl Role for Acceptor {
-    type Commands = Commands;
-    type State = AcceptorState;
-
     /// It will be handed one of the proposals.
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Output) -> AcceptorState {
-        out.choose_random("accept", (0..self.sizes.nodes).map(|proposer| Value::of(proposer.into())).collect());
-        AcceptorState::Idle
+    fn on_start(&mut self, cx: &mut Cx) {
+        cx.choose_for("accept", (0..cx.params.nodes).map(|proposer| Value::of(proposer.into())));
     }
 
     /// `accept`.
-    fn on_random(&self, me: Id, state: &mut AcceptorState, &value: &Value, out: &mut Output) {
-        ask(me, self.ensemble, Command::Create { path: acceptance_path(me), data: Some(value), ephemeral: true }, out);
-        *state = AcceptorState::Accepting(value);
+    fn on_choice(&mut self, value: Value, cx: &mut Cx) {
+        ask(Command::Create { path: acceptance_path(cx.id()), data: Some(value), ephemeral: true }, cx);
+        *self = Self::Accepting(value);
     }
 
-    fn on_msg(&self, me: Id, state: &mut AcceptorState, _: Id, msg: Msg, out: &mut Output) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         let Some(reply) = reply_in(msg) else { return };
         if let Some(exception) = exception_of(&reply) {
-            return *state = state.raise(exception);
+            return *self = self.raise(exception);
         }
-        *state = match (&*state, reply) {
-            (AcceptorState::Accepting(value), _) => {
-                ask(me, self.ensemble, Command::Children, out);
-                AcceptorState::Listing(*value)
+        *self = match (&*self, reply) {
+            (Self::Accepting(value), _) => {
+                ask(Command::Children, cx);
+                Self::Listing(*value)
             }
-            (AcceptorState::Listing(value), Reply::Children(learners)) => {
-                self.learn(me, *value, sorted(learners).last(), out)
-            }
-            (AcceptorState::Creating(value), _) => self.decide(me, *value, out),
-            (AcceptorState::Setting(value), _) => AcceptorState::Decided(*value),
+            (Self::Listing(value), Reply::Children(learners)) => Self::learn(*value, sorted(learners).last(), cx),
+            (Self::Creating(value), _) => Self::decide(*value, cx),
+            (Self::Setting(value), _) => Self::Decided(*value),
             _ => return,
         };
     }
@@ -112,25 +96,25 @@ impl Role for Acceptor {
 impl Acceptor {
     /// Checks whether it is the last learner. Taken literally, the list is empty, and then a number is compared with a
     /// string.
-    fn learn(&self, me: Id, value: Value, last: Option<&Path>, out: &mut Output) -> AcceptorState {
+    fn learn(value: Value, last: Option<&Path>, cx: &mut Cx) -> Self {
         let Some(last) = last else {
-            return AcceptorState::Listing(value).raise("IndexError: list index out of range");
+            return Self::Listing(value).raise("IndexError: list index out of range");
         };
-        if !self.sizes.r4_numbers || id_of(*last) != Some(me) {
-            return AcceptorState::Returned(value);
+        if !cx.params.r4_numbers || id_of(*last) != Some(cx.id()) {
+            return Self::Returned(value);
         }
-        let path = NewPath::Plain(decision_path(me));
-        ask(me, self.ensemble, Command::Create { path, data: None, ephemeral: false }, out);
-        AcceptorState::Creating(value)
+        let path = NewPath::Plain(decision_path(cx.id()));
+        ask(Command::Create { path, data: None, ephemeral: false }, cx);
+        Self::Creating(value)
     }
 
     /// Sets the node of its decision. Taken literally, the data of the acceptance is not defined here.
-    fn decide(&self, me: Id, value: Value, out: &mut Output) -> AcceptorState {
-        if !self.sizes.r5_data {
-            return AcceptorState::Creating(value).raise("NameError: name 'acceptance_data' is not defined");
+    fn decide(value: Value, cx: &mut Cx) -> Self {
+        if !cx.params.r5_data {
+            return Self::Creating(value).raise("NameError: name 'acceptance_data' is not defined");
         }
-        let path = Path::Plain(decision_path(me));
-        ask(me, self.ensemble, Command::Set { path, version: 0, data: Some(value) }, out);
-        AcceptorState::Setting(value)
+        let path = Path::Plain(decision_path(cx.id()));
+        ask(Command::Set { path, version: 0, data: Some(value) }, cx);
+        Self::Setting(value)
     }
 }

@@ -69,16 +69,9 @@
 mod acceptor;
 mod proposer;
 
-pub use acceptor::{Acceptor, AcceptorState};
-pub use proposer::{Proposer, ProposerState};
-use quorate::model::{
-    Deviations, Environment, Facts, Hints, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Role, Roster,
-    Step,
-};
-use quorate::system::Evidence;
-use quorate::{Id, Out};
-use serde::Serialize;
-use stateright::actor::model_timeout;
+pub use acceptor::Acceptor;
+pub use proposer::Proposer;
+use quorate::model::{Environment, Facts, Hints, History, Node, Property, Step};
 
 use super::decisions::Decisions;
 use crate::consensus::paxos::Value;
@@ -96,36 +89,87 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos on ZooKeeper: no value needs a quorum.
+    pub protocol PaxosNoQuorum;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "every command, reply and exception; sessions that end; literal, or with R1 (names are read), R2 (a \
+              proposer's own value counts), R3 (there are learners), R4 (ids are numbers), R5 (data is passed)";
+    left_out "crashes and lost messages, for which there is no rule; ZooKeeper sees a crash as an expired session";
+
     /// The size of the cluster, which repairs are made, and what ZooKeeper does.
-    pub struct Sizes {
+    params Sizes {
         /// Which half runs.
-        pub part: Part = Part::Proposers;
+        part = Part::Proposers,
         /// Number of proposers, each with a value of its own; or of acceptors, each handed one of as many proposals.
-        pub nodes: usize = 2, in 1..=4;
+        nodes = 2 in 1..=4,
         /// Repair R1: a proposal's id is its name without the ten-digit suffix.
-        pub r1_proposal_id: bool = true;
+        r1_proposal_id = true,
         /// Repair R2: a proposer that finds no lower proposal returns its own value.
-        pub r2_own_value: bool = true;
+        r2_own_value = true,
         /// Repair R3: every node is a child of `/learners`.
-        pub r3_learners: bool = true;
+        r3_learners = true,
         /// Repair R4: ids are compared as numbers.
-        pub r4_numbers: bool = true;
+        r4_numbers = true,
         /// Repair R5: the learner knows the proposal's data.
-        pub r5_data: bool = true;
+        r5_data = true,
         /// Whether sessions may end.
-        pub sessions_end: bool = false;
+        sessions_end = false,
+    }
+
+    /// A message.
+    type Msg = Wire<Content>;
+    /// The end of a session.
+    type Timer = SessionTimeout;
+    /// The value of the proposal that an acceptor is handed.
+    type Choice = Value;
+    /// ZooKeeper.
+    type Server = Tree<Content>;
+
+    role proposer: [Proposer; if params.part == Part::Proposers { params.nodes } else { 0 }] from Proposer::Creating;
+    role acceptor: [Acceptor; if params.part == Part::Acceptors { params.nodes } else { 0 }] from Acceptor::Idle;
+    role ensemble: Server from Server::default();
+    let zookeeper: Ensemble = Ensemble { ends_sessions: params.sessions_end, timeout: 0 };
+    asymmetric;
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timeout => "{timeout}",
+        }
+        choice {
+            value => "picks the value {value}",
+        }
+        note {
+            (State::Server(before), State::Server(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            if let Some(value) = step.after.and_then(State::decision)
+                && step.before != step.after
+            {
+                facts.push((step.node, value));
+            }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default("proposers never ask an acceptor, and acceptors compare nothing", None)
+        }
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<PaxosNoQuorum>;
+
 /// What a node of the tree holds: a value, as itself or as the proposal that has it; `None` for `{}`.
 pub type Content = Option<Value>;
-
-/// A message.
-pub type Msg = Wire<Content>;
-
-/// What the roles have in common. The random choice is the value of the proposal that an acceptor is handed.
-type Commands = quorate::model::Commands<Msg, SessionTimeout, Value>;
 
 /// An exception, as Python raises it.
 pub type Exception = &'static str;
@@ -151,8 +195,8 @@ fn sorted(mut children: Vec<Path>) -> Vec<Path> {
 }
 
 /// Sends a command.
-fn ask(me: Id, ensemble: Id, command: Command<Content>, out: &mut Out<Commands>) {
-    out.send(ensemble, Msg::Request(Request { call: Call::plain(me), command }));
+fn ask(command: Command<Content>, cx: &mut Cx) {
+    cx.send(cx.ensemble, Msg::Request(Request { call: Call::plain(cx.id()), command }));
 }
 
 /// The reply in a message. A client ignores events, and learns of an expired session at its next command.
@@ -176,63 +220,30 @@ fn exception_of(reply: &Reply<Content>) -> Option<Exception> {
     }
 }
 
-/// ZooKeeper, and the initial children of `/learners`.
-#[derive(Clone, Debug)]
-pub struct Server {
-    ensemble: Ensemble,
-    learners: Vec<Id>,
-}
-
 impl Role for Server {
-    type Commands = Commands;
-    type State = Tree<Content>;
-
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> Tree<Content> {
-        let mut tree = Tree::default();
-        for learner in &self.learners {
+    /// R3: creates the children of `/learners`.
+    fn on_start(&mut self, cx: &mut Cx) {
+        if !cx.params.r3_learners {
+            return;
+        }
+        for learner in cx.acceptor {
             let Call { session, connection, .. } = Call::plain(*learner);
             let create = Command::Create { path: child(*learner), data: None, ephemeral: true };
-            let _created = tree.apply(session, connection, &create);
-            if self.ensemble.ends_sessions {
-                out.set_timer(SessionTimeout(session), model_timeout());
+            let _created = self.apply(session, connection, &create);
+            if cx.params.sessions_end {
+                cx.set_timer(SessionTimeout(session));
             }
         }
-        tree
     }
 
-    fn on_msg(&self, _: Id, tree: &mut Tree<Content>, _: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg {
-            *tree = self.ensemble.on_request(tree, request, out);
+            *self = cx.protocol().zookeeper.on_request(self, request, cx.out());
         }
     }
 
-    fn on_timeout(&self, _: Id, tree: &mut Tree<Content>, timeout: &SessionTimeout, out: &mut Out<Commands>) {
-        *tree = self.ensemble.on_session_timeout(tree, *timeout, out);
-    }
-}
-
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum ZookeeperNode {
-        /// `Proposer`.
-        Proposer(Proposer),
-        /// `Acceptor` and `Learner`.
-        Acceptor(Acceptor),
-        /// ZooKeeper.
-        Server(Server),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of a proposer.
-        Proposer(ProposerState),
-        /// The state of an acceptor.
-        Acceptor(AcceptorState),
-        /// Of ZooKeeper.
-        Server(Tree<Content>),
+    fn on_timer(&mut self, timeout: SessionTimeout, cx: &mut Cx) {
+        *self = cx.protocol().zookeeper.on_session_timeout(self, timeout, cx.out());
     }
 }
 
@@ -240,109 +251,31 @@ impl State {
     /// What the node has decided: returned by `propose`, or printed by `learn`.
     fn decision(&self) -> Option<Value> {
         match self {
-            Self::Proposer(ProposerState::Returned(value)) => *value,
-            Self::Acceptor(AcceptorState::Decided(value)) => Some(*value),
+            Self::Proposer(Proposer::Returned(value)) => *value,
+            Self::Acceptor(Acceptor::Decided(value)) => Some(*value),
             Self::Proposer(_) | Self::Acceptor(_) | Self::Server(_) => None,
         }
     }
 
     fn exception(&self) -> Option<Exception> {
         match self {
-            Self::Proposer(ProposerState::Raised(exception)) => Some(exception),
-            Self::Acceptor(AcceptorState::Raised { exception, .. }) => Some(exception),
+            Self::Proposer(Proposer::Raised(exception)) => Some(exception),
+            Self::Acceptor(Acceptor::Raised { exception, .. }) => Some(exception),
             Self::Proposer(_) | Self::Acceptor(_) | Self::Server(_) => None,
         }
     }
 }
 
-/// Paxos over ZooKeeper.
-#[derive(Clone, Debug)]
-pub struct PaxosNoQuorum {
-    sizes: Sizes,
-}
-
-impl PaxosNoQuorum {
-    fn server(&self) -> ZookeeperNode {
-        let learn = self.sizes.part == Part::Acceptors && self.sizes.r3_learners;
-        let learners = Id::vec_from(0..if learn { self.sizes.nodes } else { 0 });
-        let ensemble = Ensemble { ends_sessions: self.sizes.sessions_end, timeout: 0 };
-        ZookeeperNode::Server(Server { ensemble, learners })
-    }
-}
-
-impl Protocol for PaxosNoQuorum {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-no-quorum",
-        title: "Flawed Paxos on ZooKeeper: no value needs a quorum",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "every command, reply and exception; sessions that end; literal, or with R1 (names are read), R2 (a \
-                   proposer's own value counts), R3 (there are learners), R4 (ids are numbers), R5 (data is passed)",
-        left_out: "crashes and lost messages, for which there is no rule; ZooKeeper sees a crash as an expired session",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = ZookeeperNode;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<ZookeeperNode> {
-        let ensemble = Id::from(self.sizes.nodes);
-        let proposer = ZookeeperNode::Proposer(Proposer { ensemble, sizes: self.sizes.clone() });
-        let acceptor = ZookeeperNode::Acceptor(Acceptor { ensemble, sizes: self.sizes.clone() });
-        let roster = match self.sizes.part {
-            Part::Proposers => Roster::new().role("proposer", vec![proposer; self.sizes.nodes]),
-            Part::Acceptors => Roster::new().role("acceptor", vec![acceptor; self.sizes.nodes]),
-        };
-        roster.role("ensemble", [self.server()])
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, ZookeeperNode>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        if let Some(value) = step.after.and_then(State::decision)
-            && step.before != step.after
-        {
-            facts.push((step.node, value));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are decided")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            majority(),
-            no_exception(),
-            Property::no_deadlock("terminates", "in a final state, a value is decided")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
-        ]
-    }
-
-    fn hints(_: &Self::Params, _: &Environment) -> Hints {
-        Hints::default().violated_by_default("proposers never ask an acceptor, and acceptors compare nothing", None)
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timeout => "{timeout}",
-        }
-        choice {
-            value => "picks the value {value}",
-        }
-        note {
-            (State::Server(before), State::Server(after)) => Some(after.changes_since(before)),
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosNoQuorum>> {
+    vec![
+        Property::always("agreement", "no two different values are decided")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        majority(),
+        no_exception(),
+        Property::no_deadlock("terminates", "in a final state, a value is decided")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
+    ]
 }
 
 /// What a node has accepted, if it is an acceptor, and what it has decided.
@@ -350,7 +283,7 @@ type Reading = (Option<Option<Value>>, Option<Value>);
 
 fn majority() -> Property<PaxosNoQuorum> {
     Property::always("majority", "a learner decides only a value that a majority of acceptors has accepted").by_nodes(
-        |_: &PaxosNoQuorum, node: &Node<'_, ZookeeperNode>| -> Reading {
+        |_: &PaxosNoQuorum, node: &Node<'_, Member>| -> Reading {
             let accepted = match node.state {
                 Some(State::Acceptor(state)) => Some(state.accepted()),
                 Some(State::Proposer(_) | State::Server(_)) | None => None,
@@ -369,7 +302,7 @@ fn majority() -> Property<PaxosNoQuorum> {
 
 fn no_exception() -> Property<PaxosNoQuorum> {
     Property::always("no-exception", "no exception is raised").by_nodes(
-        |_: &PaxosNoQuorum, node: &Node<'_, ZookeeperNode>| node.state.and_then(State::exception),
+        |_: &PaxosNoQuorum, node: &Node<'_, Member>| node.state.and_then(State::exception),
         |_, raised| {
             let (at, exception) = raised.iter().enumerate().find_map(|(at, raised)| Some((at, (*raised)?)))?;
             Some(Evidence::new(format!("{:?} raised {exception}", Id::from(at))))

@@ -1,22 +1,13 @@
 //! `Proposer`.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Commands, Exception, Msg, Sizes, Value, ask, child, exception_of, id_of, reply_in, sorted};
+use super::{Cx, Exception, Msg, Role, Value, ask, child, exception_of, id_of, reply_in, sorted};
 use crate::stores::zookeeper::{Command, Path, Reply};
-
-/// `Proposer`.
-#[derive(Clone, Debug)]
-pub struct Proposer {
-    pub(super) ensemble: Id,
-    pub(super) sizes: Sizes,
-}
 
 /// The progress of `propose`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum ProposerState {
+pub enum Proposer {
     /// Creates the node of its proposal.
     Creating,
     /// Gets the children of `/proposals`.
@@ -29,30 +20,24 @@ pub enum ProposerState {
     Raised(Exception),
 }
 
-type Output = Out<Commands>;
-
 impl Role for Proposer {
-    type Commands = Commands;
-    type State = ProposerState;
-
     /// The first lines of `propose`.
-    fn on_start(&self, me: Id, _: Option<&()>, out: &mut Output) -> ProposerState {
-        let data = Some(Value::of(me));
-        ask(me, self.ensemble, Command::Create { path: child(me), data, ephemeral: true }, out);
-        ProposerState::Creating
+    fn on_start(&mut self, cx: &mut Cx) {
+        let data = Some(Value::of(cx.id()));
+        ask(Command::Create { path: child(cx.id()), data, ephemeral: true }, cx);
     }
 
-    fn on_msg(&self, me: Id, state: &mut ProposerState, _: Id, msg: Msg, out: &mut Output) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         let Some(reply) = reply_in(msg) else { return };
         if let Some(exception) = exception_of(&reply) {
-            return *state = ProposerState::Raised(exception);
+            return *self = Self::Raised(exception);
         }
-        *state = match (&*state, reply) {
-            (ProposerState::Creating, _) => self.list(me, out),
-            (ProposerState::Listing, Reply::Children(proposals)) => self.look(me, &sorted(proposals), out),
-            (ProposerState::Reading, Reply::Data(node)) => match node.data {
-                Some(value) => ProposerState::Returned(Some(value)),
-                None => self.list(me, out),
+        *self = match (&*self, reply) {
+            (Self::Creating, _) => Self::list(cx),
+            (Self::Listing, Reply::Children(proposals)) => Self::look(&sorted(proposals), cx),
+            (Self::Reading, Reply::Data(node)) => match node.data {
+                Some(value) => Self::Returned(Some(value)),
+                None => Self::list(cx),
             },
             _ => return,
         };
@@ -61,23 +46,23 @@ impl Role for Proposer {
 
 impl Proposer {
     /// Begins the loop: lists the proposals.
-    fn list(&self, me: Id, out: &mut Output) -> ProposerState {
-        ask(me, self.ensemble, Command::Children, out);
-        ProposerState::Listing
+    fn list(cx: &mut Cx) -> Self {
+        ask(Command::Children, cx);
+        Self::Listing
     }
 
     /// Looks for the previous proposal. Taken literally, the first name raises an exception.
-    fn look(&self, me: Id, proposals: &[Path], out: &mut Output) -> ProposerState {
-        if !self.sizes.r1_proposal_id && !proposals.is_empty() {
-            return ProposerState::Raised("IndexError: list index out of range");
+    fn look(proposals: &[Path], cx: &mut Cx) -> Self {
+        if !cx.params.r1_proposal_id && !proposals.is_empty() {
+            return Self::Raised("IndexError: list index out of range");
         }
-        let is_lower = |proposal: &&Path| id_of(**proposal).is_some_and(|id| id < me);
+        let is_lower = |proposal: &&Path| id_of(**proposal).is_some_and(|id| id < cx.id());
         match proposals.iter().rfind(is_lower) {
             Some(prev_proposal) => {
-                ask(me, self.ensemble, Command::Get { path: *prev_proposal }, out);
-                ProposerState::Reading
+                ask(Command::Get { path: *prev_proposal }, cx);
+                Self::Reading
             }
-            None => ProposerState::Returned(self.sizes.r2_own_value.then(|| Value::of(me))),
+            None => Self::Returned(cx.params.r2_own_value.then(|| Value::of(cx.id()))),
         }
     }
 }
