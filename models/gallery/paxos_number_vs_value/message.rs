@@ -53,18 +53,3 @@ pub enum Method {
     /// `accept(proposer_id, accept_number, accept_value)`.
     Accept(i8, Object),
 }
-
-/// A message. Each call of a proposer has a number, so that a response that comes too late is not taken for another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Msg {
-    /// A method is called.
-    Call(usize, Method),
-    /// It returns `(proposer_id, object)`: a number from `promise`, a value from `accept`; or it raises.
-    Return(usize, Result<Object, Exception>),
-}
-
-/// The response takes too long: the call returns None.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Timer;
-
-pub(super) type Commands = quorate::model::Commands<Msg, Timer>;

@@ -60,13 +60,9 @@ mod acceptor;
 mod message;
 mod proposer;
 
-use acceptor::{Acceptor, AcceptorState};
-pub use message::{Exception, Method, Msg, Object};
-use proposer::{Frame, Proposer, ProposerState};
-use quorate::Id;
+pub use message::{Exception, Method, Object};
+pub use proposer::Frame;
 use quorate::model::{Environment, Facts, Hints, History, Node, Property, Step};
-use quorate::system::Evidence;
-use serde::Serialize;
 
 use super::decisions::Decisions;
 
@@ -106,14 +102,39 @@ quorate::protocol! {
         calls_lost = 0 in 0..=4,
     }
 
-    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
-        value: protocol.value(index),
-        acceptors: acceptor.to_vec(),
-        attempts: params.attempts,
-        calls_lost: params.calls_lost,
-        acceptors_learn: params.acceptors_learn,
-    });
-    role acceptor: [Member; params.acceptors] = Member::Acceptor(Acceptor);
+    /// A message. Each call of a proposer has a number, so that a response that comes too late is not taken for another.
+    #[derive(Copy)]
+    enum Msg {
+        /// A method is called.
+        Call(usize, Method),
+        /// It returns `(proposer_id, object)`: a number from `promise`, a value from `accept`; or it raises.
+        Return(usize, Result<Object, Exception>),
+    }
+
+    /// The response takes too long: the call returns None.
+    #[derive(Copy)]
+    struct Timer;
+
+    /// `Proposer`.
+    role proposer: [Proposer; params.proposers] {
+        /// `next_propose_number`.
+        next_propose_number: i8,
+        /// How many calls it has made.
+        calls: usize,
+        /// How many more of its calls may return None.
+        calls_to_lose: usize = params.calls_lost,
+        /// Its phase.
+        frame: Frame = Frame::Prepare(Vec::new()),
+    }
+    /// `Acceptor`.
+    role acceptor: [Acceptor; params.acceptors] {
+        /// `highest_promise_number`.
+        highest_promise_number: i8 = -1,
+        /// `highest_accepted_value`: actually the value of the highest promise.
+        highest_accepted_value: Object = Object::None,
+    }
+    tagged;
+    asymmetric;
     history Decisions<Object>;
     properties all_properties();
 
@@ -130,7 +151,6 @@ quorate::protocol! {
     }
 
     impl {
-
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Object> as History>::Fact>) {
             let is_decided = matches!(step.after, Some(State::Proposer(me)) if me.frame == Frame::Decided);
             if is_decided && step.before != step.after {
@@ -147,25 +167,8 @@ quorate::protocol! {
     }
 }
 
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// `Proposer`.
-        Proposer(Proposer),
-        /// `Acceptor`.
-        Acceptor(Acceptor),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// The state of a proposer.
-        Proposer(ProposerState),
-        /// The state of an acceptor.
-        Acceptor(AcceptorState),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<PaxosNumberVsValue>;
 
 impl PaxosNumberVsValue {
     fn value(&self, ix: usize) -> Object {
@@ -196,7 +199,7 @@ fn all_properties() -> Vec<Property<PaxosNumberVsValue>> {
 
 fn exception(_: &PaxosNumberVsValue, node: &Node<'_, Member>) -> Option<(Id, Exception)> {
     match node.state {
-        Some(State::Proposer(ProposerState { frame: Frame::Raised(exception), .. })) => Some((node.id, *exception)),
+        Some(State::Proposer(Proposer { frame: Frame::Raised(exception), .. })) => Some((node.id, *exception)),
         _ => None,
     }
 }
