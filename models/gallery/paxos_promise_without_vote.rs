@@ -46,11 +46,7 @@
 //! phases. The criterion for v or bottom is open: the proposer takes v, or either of them. D is read and never written,
 //! so it is left out. Each proposer proposes once.
 
-use std::collections::BTreeSet;
-
-use quorate::model::{Environment, Facts, Hints, History, Property, Role, Step};
-use quorate::{Id, Out};
-use serde::Serialize;
+use quorate::model::{Environment, Facts, Hints, History, Property, Step};
 
 use super::decisions::Decisions;
 use crate::consensus::paxos::Value;
@@ -89,16 +85,65 @@ quorate::protocol! {
         promise_reports_vote = false,
     }
 
-    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
-        number: if params.same_numbers { 1 } else { index + 1 },
-        value: Value::of(id),
-        acceptors: acceptor.to_vec(),
-        criteria: params.criteria,
-    });
-    role acceptor: [Member; params.acceptors] = Member::Acceptor(Acceptor {
-        accept_heeds_promise: params.accept_heeds_promise,
-        promise_reports_vote: params.promise_reports_vote,
-    });
+    /// A number and a value that were accepted under it.
+    #[derive(Copy)]
+    struct Accepted {
+        /// The number.
+        number: usize,
+        /// The value.
+        value: Value,
+    }
+
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Prepare request (n).
+        Prepare(usize),
+        /// Promise response, with the proposal number; what was accepted is there with the fix only.
+        Promise(usize, Option<Accepted>),
+        /// Accept request (m, v').
+        Accept(Accepted),
+        /// Accept response.
+        Accepted(Accepted),
+    }
+
+    /// What a proposer chooses.
+    enum Choice {
+        /// The acceptors that it asks.
+        Acceptors(Vec<Id>),
+        /// v'.
+        Value(Value),
+    }
+
+    /// The phase of a proposer in `propose`.
+    enum Line {
+        /// It waits for promise responses; it has these.
+        AwaitPromises(BTreeSet<(Id, Option<Accepted>)>),
+        /// It selects v'.
+        Select,
+        /// It waits for accept responses to this; it has those of these acceptors.
+        AwaitAccepts(Accepted, BTreeSet<Id>),
+        /// It has broadcast the decided value.
+        Decided(Value),
+    }
+
+    /// It runs `propose`.
+    role proposer: [Proposer; params.proposers] {
+        /// The acceptors that it asks; none before they are chosen.
+        acceptors: Vec<Id>,
+        /// Its phase.
+        line: Line = Line::AwaitPromises(BTreeSet::new()),
+    }
+    /// It answers with `promise` and `accept`.
+    role acceptor: [Acceptor; params.acceptors] {
+        /// The highest promise number; numbers begin at 1.
+        promise_number: usize,
+        /// The highest accept number and the value accepted with it.
+        accepted: Option<Accepted>,
+    }
+    let quorum: usize = params.acceptors / 2 + 1;
+    tagged;
+    asymmetric;
     history Decisions<Value>;
     properties all_properties();
 
@@ -118,10 +163,9 @@ quorate::protocol! {
     }
 
     impl {
-
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
             match step.after {
-                Some(State::Proposer(Proposing { line: Line::Decided(value), .. })) if step.before != step.after => {
+                Some(State::Proposer(Proposer { line: Line::Decided(value), .. })) if step.before != step.after => {
                     facts.push((step.node, *value));
                 }
                 _ => {}
@@ -137,202 +181,95 @@ quorate::protocol! {
     }
 }
 
-/// A number and a value that were accepted under it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Accepted {
-    /// The number.
-    pub number: usize,
-    /// The value.
-    pub value: Value,
-}
-
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Msg {
-    /// Prepare request (n).
-    Prepare(usize),
-    /// Promise response, with the proposal number; what was accepted is there with the fix only.
-    Promise(usize, Option<Accepted>),
-    /// Accept request (m, v').
-    Accept(Accepted),
-    /// Accept response.
-    Accepted(Accepted),
-}
-
-/// What a proposer chooses.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Choice {
-    /// The acceptors that it asks.
-    Acceptors(Vec<Id>),
-    /// v'.
-    Value(Value),
-}
-
-/// A proposer in `propose`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct Proposing {
-    /// The acceptors that it asks; none before they are chosen.
-    pub acceptors: Vec<Id>,
-    /// Its phase.
-    pub line: Line,
-}
-
-/// The phase of a proposer in `propose`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Line {
-    /// It waits for promise responses; it has these.
-    AwaitPromises(BTreeSet<(Id, Option<Accepted>)>),
-    /// It selects v'.
-    Select,
-    /// It waits for accept responses to this; it has those of these acceptors.
-    AwaitAccepts(Accepted, BTreeSet<Id>),
-    /// It has broadcast the decided value.
-    Decided(Value),
-}
-
-/// The state of an acceptor.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct Accepting {
-    /// The highest promise number; numbers begin at 1.
-    pub promise_number: usize,
-    /// The highest accept number and the value accepted with it.
-    pub accepted: Option<Accepted>,
-}
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, (), Choice>;
-
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It runs `propose`.
-        Proposer(Proposer),
-        /// It answers with `promise` and `accept`.
-        Acceptor(Acceptor),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// The state of a proposer.
-        Proposer(Proposing),
-        /// The state of an acceptor.
-        Acceptor(Accepting),
-    }
-}
-
-/// A proposer.
-#[derive(Clone, Debug)]
-pub struct Proposer {
-    number: usize,
-    value: Value,
-    acceptors: Vec<Id>,
-    criteria: Criteria,
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<PaxosPromiseWithoutVote>;
 
 impl Role for Proposer {
-    type Commands = Commands;
-    type State = Proposing;
-
     /// Sends `prepare` to a quorum; which one is open.
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> Proposing {
-        let subsets = (0_u32..1 << self.acceptors.len()).filter(|bits| bits.count_ones() as usize == self.quorum());
-        let members = |bits: u32| (0..).zip(&self.acceptors).filter(move |(n, _)| bits >> n & 1 == 1);
+    fn on_start(&mut self, cx: &mut Cx) {
+        let acceptors = cx.acceptor;
+        let quorum = cx.quorum;
+        let subsets = (0_u32..1 << acceptors.len()).filter(|bits| bits.count_ones() as usize == quorum);
+        let members = |bits: u32| (0..).zip(acceptors).filter(move |(n, _)| bits >> n & 1 == 1);
         let choices = subsets.map(|bits| Choice::Acceptors(members(bits).map(|(_, acceptor)| *acceptor).collect()));
-        out.choose_random("acceptors", choices.collect());
-        Proposing { acceptors: Vec::new(), line: Line::AwaitPromises(BTreeSet::new()) }
+        cx.choose_for("acceptors", choices);
     }
 
-    fn on_random(&self, _: Id, me: &mut Proposing, choice: &Choice, out: &mut Out<Commands>) {
+    fn on_choice(&mut self, choice: Choice, cx: &mut Cx) {
         match choice {
             Choice::Acceptors(acceptors) => {
-                me.acceptors.clone_from(acceptors);
-                out.broadcast(acceptors, &Msg::Prepare(self.number));
+                cx.broadcast(&acceptors, Msg::Prepare(Self::number(cx)));
+                self.acceptors = acceptors;
             }
-            Choice::Value(value) => self.send_accept(me, *value, out),
+            Choice::Value(value) => self.send_accept(value, cx),
         }
     }
 
-    fn on_msg(&self, _: Id, me: &mut Proposing, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Promise(_, vote) => self.promised(me, src, vote, out),
-            Msg::Accepted(vote) => self.accepted(me, src, vote),
+            Msg::Promise(_, vote) => self.promised(vote, cx),
+            Msg::Accepted(vote) => self.accepted(vote, cx),
             Msg::Prepare(_) | Msg::Accept(_) => {}
         }
     }
 }
 
 impl Proposer {
-    /// floor(|N|/2)+1.
-    fn quorum(&self) -> usize {
-        self.acceptors.len() / 2 + 1
+    /// The number n that it chooses.
+    fn number(cx: &Cx) -> usize {
+        if cx.params.same_numbers { 1 } else { cx.index() + 1 }
     }
 
     /// Chooses v' when the quorum has promised the same number.
-    fn promised(&self, me: &mut Proposing, acceptor: Id, vote: Option<Accepted>, out: &mut Out<Commands>) {
-        let Line::AwaitPromises(promises) = &mut me.line else { return };
-        promises.insert((acceptor, vote));
-        if promises.len() < self.quorum() {
+    fn promised(&mut self, vote: Option<Accepted>, cx: &mut Cx) {
+        let Line::AwaitPromises(promises) = &mut self.line else { return };
+        promises.insert((cx.sender(), vote));
+        if promises.len() < cx.quorum {
             return;
         }
         let latest = promises.iter().filter_map(|(_, vote)| *vote).max_by_key(|vote| vote.number);
-        match (latest, self.criteria) {
-            (Some(vote), _) => self.send_accept(me, vote.value, out),
-            (None, Criteria::Own) => self.send_accept(me, self.value, out),
+        match (latest, cx.params.criteria) {
+            (Some(vote), _) => self.send_accept(vote.value, cx),
+            (None, Criteria::Own) => self.send_accept(Value::of(cx.id()), cx),
             (None, Criteria::OwnOrBottom) => {
-                me.line = Line::Select;
-                out.choose_random("value", vec![Choice::Value(self.value), Choice::Value(BOTTOM)]);
+                self.line = Line::Select;
+                cx.choose_for("value", [Choice::Value(Value::of(cx.id())), Choice::Value(BOTTOM)]);
             }
         }
     }
 
     /// Sends `accept` to the quorum.
-    fn send_accept(&self, me: &mut Proposing, value: Value, out: &mut Out<Commands>) {
-        let accept = Accepted { number: self.number, value };
-        out.broadcast(&me.acceptors, &Msg::Accept(accept));
-        me.line = Line::AwaitAccepts(accept, BTreeSet::new());
+    fn send_accept(&mut self, value: Value, cx: &mut Cx) {
+        let accept = Accepted { number: Self::number(cx), value };
+        cx.broadcast(&self.acceptors, Msg::Accept(accept));
+        self.line = Line::AwaitAccepts(accept, BTreeSet::new());
     }
 
     /// Broadcasts the decision when the quorum has accepted the same value.
-    fn accepted(&self, me: &mut Proposing, acceptor: Id, vote: Accepted) {
-        let Line::AwaitAccepts(accept, acceptors) = &mut me.line else { return };
+    fn accepted(&mut self, vote: Accepted, cx: &Cx) {
+        let Line::AwaitAccepts(accept, acceptors) = &mut self.line else { return };
         if vote == *accept {
-            acceptors.insert(acceptor);
+            acceptors.insert(cx.sender());
         }
-        if acceptors.len() >= self.quorum() {
-            me.line = Line::Decided(vote.value);
+        if acceptors.len() >= cx.quorum {
+            self.line = Line::Decided(vote.value);
         }
     }
-}
-
-/// An acceptor.
-#[derive(Clone, Debug)]
-pub struct Acceptor {
-    accept_heeds_promise: bool,
-    promise_reports_vote: bool,
 }
 
 impl Role for Acceptor {
-    type Commands = Commands;
-    type State = Accepting;
-
-    fn on_start(&self, _: Id, _: Option<&()>, _: &mut Out<Commands>) -> Accepting {
-        Accepting::default()
-    }
-
-    fn on_msg(&self, _: Id, me: &mut Accepting, proposer: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
             // `promise(n)`.
-            Msg::Prepare(number) if number > me.promise_number => {
-                me.promise_number = number;
-                out.send(proposer, Msg::Promise(number, me.accepted.filter(|_| self.promise_reports_vote)));
+            Msg::Prepare(number) if number > self.promise_number => {
+                self.promise_number = number;
+                cx.reply(Msg::Promise(number, self.accepted.filter(|_| cx.params.promise_reports_vote)));
             }
             // `accept(m, v)`.
-            Msg::Accept(vote) if self.accept_heeds_promise && vote.number < me.promise_number => {}
-            Msg::Accept(vote) if Some(vote.number) > me.accepted.map(|accepted| accepted.number) => {
-                me.accepted = Some(vote);
-                out.send(proposer, Msg::Accepted(vote));
+            Msg::Accept(vote) if cx.params.accept_heeds_promise && vote.number < self.promise_number => {}
+            Msg::Accept(vote) if Some(vote.number) > self.accepted.map(|accepted| accepted.number) => {
+                self.accepted = Some(vote);
+                cx.reply(Msg::Accepted(vote));
             }
             _ => {}
         }
