@@ -46,131 +46,92 @@ mod primary;
 mod properties;
 mod server;
 
-use quorate::model::{
-    Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster,
-    Step,
-};
-use quorate::{Envelope, Id};
+use quorate::Envelope;
+use quorate::model::{Environment, Facts, Hints, Node, Step};
 
-pub use message::{Config, Msg, Position, Term, Timer};
+pub use message::{Config, Position, Term};
 pub use properties::{Fact, History};
-pub use server::{Commands, Durable, Member, Progress, Role, Server, ServerState, State};
+pub use server::{Durable, Progress, Status};
 
-quorate::params! {
+quorate::protocol! {
+    /// MongoDB's logless reconfiguration.
+    pub protocol LoglessReconfig;
+    source "The TLA+ specification MongoRaftReconfig, https://github.com/will62794/logless-reconfig";
+    modelled "configurations with a term and a version outside the log, the three checks before a change, elections, \
+              replication and rollback of the oplog, restarts from disk";
+    left_out "liveness; forced reconfiguration, arbiters and priorities; chained replication (a late message stands \
+              for it); copying part of a log";
+
     /// The size of the replica set, and the bounds of the search.
     #[non_exhaustive]
-    pub struct Params {
+    params {
         /// Number of servers, members or not.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// How many servers, from the first on, are members at the start.
-        pub members: usize = 3, in 1..=5;
+        members = 3 in 1..=5,
         /// How many servers, from the first on, may run for election.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// Number of terms.
-        pub terms: usize = 2, in 1..=4;
+        terms = 2 in 1..=4,
         /// Number of successive reconfigurations: the highest version.
-        pub changes: usize = 2, in 0..=4;
+        changes = 2 in 0..=4,
         /// Number of entries that each primary may write. With 0 there is no oplog.
-        pub entries: usize = 1, in 0..=3;
+        entries = 1 in 0..=3,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a server.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// A primary changes several members at once.
-        ChangeMany = "change-many" breaks "election-safety";
+        ChangeMany breaks election_safety,
         /// A primary reconfigures before a majority has its current configuration.
-        NoConfigQuorum = "no-config-quorum" breaks "election-safety";
+        NoConfigQuorum breaks election_safety,
         /// A primary counts a server that has its configuration, even if that server is in a later term.
-        NoTermQuorum = "no-term-quorum" breaks "election-safety";
+        NoTermQuorum breaks election_safety,
         /// A primary reconfigures before a majority of the current members has the committed entries.
-        NoOplogCommitment = "no-oplog-commitment" breaks "leader-completeness";
+        NoOplogCommitment breaks leader_completeness,
         /// Configurations are compared by version alone.
-        VersionOnly = "version-only" breaks "election-safety";
+        VersionOnly breaks election_safety,
         /// A new primary does not write its term into its configuration.
-        KeepConfigTerm = "keep-config-term" breaks "election-safety";
+        KeepConfigTerm breaks election_safety,
         /// A server votes for a candidate with an older configuration.
-        VoteIgnoresConfig = "vote-ignores-config" breaks "election-safety";
+        VoteIgnoresConfig breaks election_safety,
         /// A server votes for a candidate with an older log.
-        VoteIgnoresLog = "vote-ignores-log" breaks "state-machine-safety";
+        VoteIgnoresLog breaks state_machine_safety,
         /// A primary counts a server that has its entry, even if that server is in a later term.
-        CommitIgnoresTerm = "commit-ignores-term" breaks "leader-completeness";
+        CommitIgnoresTerm breaks leader_completeness,
         /// A server restarts with the initial configuration.
-        ForgetConfig = "forget-config" breaks "election-safety";
-    }
-}
-
-/// Logless reconfiguration with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct LoglessReconfig {
-    servers: Vec<Server>,
-}
-
-impl Protocol for LoglessReconfig {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "logless-reconfig",
-        title: "MongoDB's logless reconfiguration",
-        source: "The TLA+ specification MongoRaftReconfig, https://github.com/will62794/logless-reconfig",
-        modelled: "configurations with a term and a version outside the log, the three checks before a change, \
-                   elections, replication and rollback of the oplog, restarts from disk",
-        left_out: "liveness; forced reconfiguration, arbiters and priorities; chained replication (a late message \
-                   stands for it); copying part of a log",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::STALE_MESSAGES;
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = History;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        for (name, count) in [("members", params.members), ("candidates", params.candidates)] {
-            if count > params.servers {
-                return Err(format!("`{name}` is {count}, but there are only {} servers", params.servers));
-            }
-        }
-        let ids = || (0..params.servers).map(Id::from);
-        let server = |id| {
-            let peers = ids().filter(|peer| *peer != id).collect();
-            Server { id, peers, params: params.clone(), deviations }
-        };
-        Ok(Self { servers: ids().map(server).collect() })
+        ForgetConfig breaks election_safety,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        Roster::new().role("server", self.servers.iter().cloned().map(Member::Server))
-    }
+    require params.members <= params.servers,
+        "`members` is {}, but there are only {} servers", params.members, params.servers;
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
 
-    /// A message may arrive late, more than once, or never.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+    /// The members of the next configuration.
+    type Choice = Ids;
 
-    fn history(&self) -> History {
-        History::default()
+    /// A server's state.
+    #[non_exhaustive]
+    role server: [Server; params.servers] {
+        /// The state that survives a crash.
+        durable: Durable = Durable { term: 1, config: protocol.initial_config(), log: Vec::new() },
+        /// Its role in the current term.
+        role: Status = Status::Secondary,
     }
+    storage Durable;
+    asymmetric;
+    // A message may arrive late, more than once, or never.
+    network Duplicating;
+    history History;
+    properties properties::all();
 
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        properties::observe(step, facts);
-    }
-
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        let role = node.state.map_or(&Role::Secondary, |State::Server(me)| &me.role);
-        node.storage.is_some_and(|durable| self.servers[usize::from(node.id)].is_stale(durable, role, &message.msg))
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn hints(_: &Self::Params, _: &Environment) -> Hints {
-        Hints::default().large_by_default("--reduce stale-messages")
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::RequestVote(term, config, last) =>
                 ("RequestVote term {term}, config {} of term {}, index {}", config.version, config.term, last.index),
@@ -190,4 +151,22 @@ impl Protocol for LoglessReconfig {
             members => "reconfig to {members:?}",
         }
     }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            properties::observe(step, facts);
+        }
+
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            let role = node.state.map_or(&Status::Secondary, |State::Server(me)| &me.role);
+            node.storage.is_some_and(|durable| self.has_no_effect(durable, role, &message.msg))
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().large_by_default("--reduce stale-messages")
+        }
+    }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<LoglessReconfig>;

@@ -5,9 +5,7 @@ use quorate::model::{Facts, Node, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
-use super::LoglessReconfig;
-use super::message::{Config, Term};
-use super::server::{Member, Role, State};
+use super::{Config, LoglessReconfig, Member, State, Status, Term};
 
 /// An event that the observer records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -53,11 +51,11 @@ impl History {
 /// Records the facts of a step.
 pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     let Some(State::Server(me)) = step.after else { return };
-    let Role::Primary(progress) = &me.role else { return };
+    let Status::Primary(progress) = &me.role else { return };
     let term = me.durable.term;
     let log = &me.durable.log;
     let known = step.before.and_then(|State::Server(before)| match &before.role {
-        Role::Primary(progress) if before.durable.term == term => Some(progress.commit),
+        Status::Primary(progress) if before.durable.term == term => Some(progress.commit),
         _ => None,
     });
     match known {
