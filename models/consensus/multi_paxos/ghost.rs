@@ -6,8 +6,8 @@ use quorate::model::{CallFact, Cause, Facts, Operations, Step};
 use quorate::{Id, Rename, history};
 use serde::Serialize;
 
-use super::member::{Member, State};
 use super::message::{Command, Msg, Slot, Vote, Votes};
+use super::{Member, MultiPaxos, State};
 use crate::consensus::tally::Operation;
 
 pub(super) type AllVotes = BTreeSet<(Slot, Vote, Id)>;
@@ -50,13 +50,9 @@ history! {
     }
 }
 
-/// Records the facts of a step. `effects` selects the commands of a replica that take effect.
-pub(super) fn observe<E: Iterator<Item = usize>>(
-    operation: Operation,
-    effects: impl Fn(&[Command]) -> E,
-    step: &Step<'_, Member>,
-    facts: &mut Facts<Fact>,
-) {
+/// Records the facts of a step.
+pub(super) fn observe(paxos: &MultiPaxos, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+    let operation = paxos.operation(step.node);
     match (step.before, step.after) {
         (before, Some(State::Replica(after))) => {
             let before = before.and_then(State::replica);
@@ -66,16 +62,16 @@ pub(super) fn observe<E: Iterator<Item = usize>>(
             let known = before.map_or(known, |before| &before.durable.votes);
             let new = after.durable.votes.iter().filter(|(slot, vote)| known.get(*slot) != Some(*vote));
             facts.extend(new.map(|(slot, vote)| Fact::Voted(*slot, *vote, step.node)));
-            let effects: Vec<usize> = effects(&after.executed).collect();
+            let effects: Vec<usize> = paxos.effects(&after.executed).collect();
             let done = before.map_or(0, |before| before.executed.len());
             for (ix, command) in after.executed.iter().enumerate().skip(done) {
                 facts.push(Fact::Executed(ix + 1, *command, effects.contains(&ix)));
             }
         }
-        (None, Some(State::Client { .. })) if matches!(step.cause, Cause::Start) => {
+        (None, Some(State::Client(_))) if matches!(step.cause, Cause::Start) => {
             facts.push(Fact::Call(CallFact::Invoked(step.node, operation)));
         }
-        (Some(before), Some(after @ State::Client { .. })) if before != after => {
+        (Some(before), Some(after @ State::Client(_))) if before != after => {
             if let Cause::Deliver { msg: Msg::Reply { answer, .. }, .. } = step.cause {
                 facts.push(Fact::Call(CallFact::Returned(step.node, *answer)));
             }

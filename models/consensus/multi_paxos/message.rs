@@ -15,6 +15,14 @@ pub struct Ballot {
     pub leader: Id,
 }
 
+impl Ballot {
+    /// The lowest ballot of `leader` above the one that it has promised.
+    pub(super) fn next(leader: Id, promised: Option<Self>) -> Self {
+        let least = Self { round: promised.map_or(1, |promised| promised.round), leader };
+        if Some(least) > promised { least } else { Self { round: least.round + 1, ..least } }
+    }
+}
+
 impl fmt::Display for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ballot {} of {:?}", self.round, self.leader)

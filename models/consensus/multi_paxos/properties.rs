@@ -6,12 +6,11 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 use quorate::{Id, fields};
 
-use super::MultiPaxos;
 use super::ghost::{AllVotes, Calls, Executed, Ghost};
-use super::member::{Member, State};
 use super::message::{Ballot, Command, Request, Slot, Vote};
-use super::replica::Role;
+use super::replica::Status;
 use super::stored::Stored;
+use super::{Client, Member, MultiPaxos, State};
 use crate::consensus::tally::{Operation, Tally};
 
 /// All properties.
@@ -172,7 +171,7 @@ fn chosen_twice(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
 
 fn leads(_: &MultiPaxos, node: &Node<'_, Member>) -> Option<(Ballot, Id)> {
     let me = node.state?.replica()?;
-    matches!(me.role, Role::Leading { .. }).then_some((me.ballot()?, node.id))
+    matches!(me.role, Status::Leading { .. }).then_some((me.ballot()?, node.id))
 }
 
 fn two_leaders(_: &MultiPaxos, leaders: &[Option<(Ballot, Id)>]) -> Option<Evidence> {
@@ -185,7 +184,7 @@ fn two_leaders(_: &MultiPaxos, leaders: &[Option<(Ballot, Id)>]) -> Option<Evide
 /// The open request of a client, also of one that is down; 0 when all are answered. `None` for a replica.
 fn open_request(it: &MultiPaxos, node: &Node<'_, Member>) -> Option<(Id, usize)> {
     let request = match (node.state, node.storage) {
-        (Some(State::Client { request }), _) | (None, Some(Stored::Client { request })) => *request,
+        (Some(State::Client(Client { request })), _) | (None, Some(Stored::Client { request })) => *request,
         _ => return None,
     };
     Some((node.id, if request > it.params.operations { 0 } else { request }))

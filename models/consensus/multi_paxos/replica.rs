@@ -1,41 +1,11 @@
-//! A replica is proposer, acceptor and learner in all slots. This file has its state, storage and message dispatch.
+//! A replica is proposer, acceptor and learner in all slots. This file has its status, its saves and its handlers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, WriteAhead};
-use quorate::{Id, Out, Rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Ballot, Command, Msg, Request, Slot, Timer, Votes};
-use super::stored::{Commands, Durable, Stored};
-use super::{Deviation, Params};
-
-/// A replica and its configuration.
-#[derive(Clone, Debug)]
-pub struct Replica {
-    pub(super) id: Id,
-    /// The other replicas.
-    pub(super) peers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-/// A replica's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub struct ReplicaState {
-    /// The state that survives a crash.
-    pub durable: Durable,
-    /// Its role in the promised ballot.
-    pub role: Role,
-    /// The commands that it has executed, slot by slot from 1.
-    ///
-    /// Invariant: each is chosen for its slot.
-    pub executed: Vec<Command>,
-    /// With `separate_acceptor`, the replica's state as a proposer. Absent in JSON before its first ballot.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub proposer: Option<Proposer>,
-}
+use super::{Ballot, Cx, Deviation, Msg, Replica, Request, Role, Slot, Stored, Timer, Votes};
 
 /// A proposer whose acceptor is a separate process. The acceptor may have promised a higher ballot, or not have voted
 /// yet.
@@ -47,7 +17,7 @@ pub struct Proposer {
     pub asked: Votes,
 }
 
-impl ReplicaState {
+impl Replica {
     /// The ballot in which it leads or prepares to lead, if it does.
     pub fn ballot(&self) -> Option<Ballot> {
         self.proposer.as_ref().map(|proposer| proposer.ballot).or(self.durable.promised)
@@ -61,7 +31,7 @@ impl ReplicaState {
 
 /// The role of a replica in the promised ballot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub enum Role {
+pub enum Status {
     /// It votes.
     Follower,
     /// The ballot is its own, and it waits for promises.
@@ -78,115 +48,75 @@ pub enum Role {
     },
 }
 
-impl Replica {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Replica {
+    /// A replica that starts or restarts has only what is on its disk.
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            Some(Stored::Replica(durable)) => self.durable.clone_from(durable),
+            _ => cx.save(Stored::Replica(self.durable.clone())),
+        }
+        self.set_timers(cx);
     }
 
-    /// The size of a quorum.
-    pub(super) fn quorum(&self) -> usize {
-        let replicas = self.peers.len() + 1;
-        if self.breaks(Deviation::Minority) { replicas / 2 } else { replicas / 2 + 1 }
-    }
-
-    /// The initial content of its disk.
-    fn first(&self) -> Durable {
-        self.params.start.durable(self.id, self.peers.len() + 1)
-    }
-
-    /// A replica that starts or restarts has executed nothing.
-    fn start(&self, durable: Durable, out: &mut Out<Commands>) -> ReplicaState {
-        let me = ReplicaState { durable, role: Role::Follower, executed: Vec::new(), proposer: None };
-        self.set_timers(&me, out);
-        me
-    }
-
-    /// Dispatches a message to its handler.
-    fn receive(&self, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let before = self.clone();
         match msg {
-            Msg::Request { number, reads } => self.request(me, Request { client: src, number, reads }, out),
-            Msg::Prepare(ballot) => self.prepare(me, src, ballot, out),
-            Msg::Promise { ballot, votes } => self.promise(me, src, ballot, votes, out),
-            Msg::Accept(slot, vote) => self.accept(me, src, slot, vote, out),
-            Msg::Accepted(slot, ballot) => self.accepted(me, src, slot, ballot, out),
-            Msg::Commit(slot, ballot) => self.commit(me, slot, ballot),
+            Msg::Request { number, reads } => self.request(Request { client: cx.sender(), number, reads }, cx),
+            Msg::Prepare(ballot) => self.prepare(ballot, cx),
+            Msg::Promise { ballot, votes } => self.promise(ballot, votes, cx),
+            Msg::Accept(slot, vote) => self.accept(slot, vote, cx),
+            Msg::Accepted(slot, ballot) => self.accepted(slot, ballot, cx),
+            Msg::Commit(slot, ballot) => self.commit(slot, ballot, cx),
             Msg::Reply { .. } => {}
         }
+        self.finish(&before, cx);
     }
 
-    /// Ends every step: saves the durable state before any message is sent, and sets the timers.
-    fn finish(&self, before: &ReplicaState, me: &ReplicaState, out: &mut Out<Commands>) {
-        if me.durable != before.durable {
-            let mut saved = me.durable.clone();
-            if self.breaks(Deviation::ForgetPromise) {
-                saved.promised = saved.votes.values().map(|vote| vote.ballot).max();
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Lead => {
+                let before = self.clone();
+                self.lead(cx);
+                self.finish(&before, cx);
             }
-            if self.breaks(Deviation::ForgetVotes) {
-                saved.votes.clear();
-            }
-            out.save_before_sending(Stored::Replica(saved));
-        }
-        self.set_timers(me, out);
-    }
-
-    /// The lowest ballot of this replica above all that it has promised.
-    pub(super) fn next_ballot(&self, promised: Option<Ballot>) -> Ballot {
-        let least = Ballot { round: promised.map_or(1, |promised| promised.round), leader: self.id };
-        if Some(least) > promised { least } else { Ballot { round: least.round + 1, ..least } }
-    }
-
-    /// Whether it may begin another ballot.
-    pub(super) fn may_begin(&self, promised: Option<Ballot>) -> bool {
-        self.params.may_lead(self.id) && self.next_ballot(promised).round <= self.params.rounds
-    }
-
-    /// Any candidate may suspect the leader. A leader or prospective leader resends unanswered messages.
-    fn set_timers(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        let leads = !matches!(me.role, Role::Follower) && me.ballot() == me.durable.promised;
-        let waits = match &me.role {
-            Role::Follower => false,
-            Role::Preparing { .. } => true,
-            Role::Leading { voters, .. } => voters.values().any(|voters| voters.len() < self.quorum()),
-        };
-        let timers = [
-            (Timer::Lead, !leads && self.may_begin(me.durable.promised)),
-            (Timer::Resend, waits && self.params.resends),
-        ];
-        for (timer, is_set) in timers {
-            match is_set {
-                true => out.set_timer(timer, model_timeout()),
-                false => out.cancel_timer(timer),
-            }
+            Timer::Resend => self.ask_again(cx),
         }
     }
 }
 
-impl quorate::model::Role for Replica {
-    type Commands = Commands;
-    type State = ReplicaState;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> ReplicaState {
-        if let Some(Stored::Replica(durable)) = saved {
-            return self.start(durable.clone(), out);
-        }
-        out.save(Stored::Replica(self.first()));
-        self.start(self.first(), out)
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let before = me.clone();
-        self.receive(me, src, msg, out);
-        self.finish(&before, me, out);
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ReplicaState, timer: &Timer, out: &mut Out<Commands>) {
-        match timer {
-            Timer::Lead => {
-                let before = me.clone();
-                self.lead(me, out);
-                self.finish(&before, me, out);
+impl Replica {
+    /// Ends every step: saves the durable state before any message is sent, and sets the timers.
+    fn finish(&self, before: &Self, cx: &mut Cx) {
+        if self.durable != before.durable {
+            let mut saved = self.durable.clone();
+            if cx.has(Deviation::ForgetPromise) {
+                saved.promised = saved.votes.values().map(|vote| vote.ballot).max();
             }
-            Timer::Resend => self.ask_again(me, out),
+            if cx.has(Deviation::ForgetVotes) {
+                saved.votes.clear();
+            }
+            cx.save_before_sending(Stored::Replica(saved));
+        }
+        self.set_timers(cx);
+    }
+
+    /// Any candidate may suspect the leader. A leader or prospective leader resends unanswered messages.
+    fn set_timers(&self, cx: &mut Cx) {
+        let leads = !matches!(self.role, Status::Follower) && self.ballot() == self.durable.promised;
+        let waits = match &self.role {
+            Status::Follower => false,
+            Status::Preparing { .. } => true,
+            Status::Leading { voters, .. } => voters.values().any(|voters| voters.len() < cx.quorum),
+        };
+        let timers = [
+            (Timer::Lead, !leads && cx.may_begin(cx.id(), self.durable.promised)),
+            (Timer::Resend, waits && cx.params.resends),
+        ];
+        for (timer, is_set) in timers {
+            match is_set {
+                true => cx.set_timer(timer),
+                false => cx.cancel_timer(timer),
+            }
         }
     }
 }

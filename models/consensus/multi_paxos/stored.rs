@@ -3,10 +3,7 @@
 use quorate::Rename;
 use serde::Serialize;
 
-use super::message::{Ballot, Msg, Timer, Votes};
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
+use super::message::{Ballot, Votes};
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]

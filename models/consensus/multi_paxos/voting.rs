@@ -3,77 +3,65 @@
 use std::collections::BTreeMap;
 
 use quorate::model::Gather;
-use quorate::{Id, Out};
-use stateright::actor::model_timeout;
 
-use super::Deviation;
-use super::message::{Ballot, Command, Msg, Request, Slot, Timer, Vote, Votes};
-use super::replica::{Proposer, Replica, ReplicaState, Role};
-use super::stored::Commands;
+use super::{Ballot, Command, Cx, Deviation, Msg, Proposer, Replica, Request, Slot, Status, Timer, Vote, Votes};
 
 impl Replica {
     /// Phase 1a: a replica that wants to lead begins a ballot, for all slots. Its own promise is on disk before it asks
     /// the others: so it never begins a ballot twice.
-    pub(super) fn lead(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        let ballot = self.next_ballot(me.durable.promised);
-        me.durable.promised = Some(ballot);
-        me.proposer = self.params.separate_acceptor.then(|| Proposer { ballot, asked: Votes::new() });
-        me.role = Role::Preparing { promises: [(self.id, self.report(me))].gather() };
-        out.broadcast(&self.peers, &Msg::Prepare(ballot));
-        self.begin(me, out);
+    pub(super) fn lead(&mut self, cx: &mut Cx) {
+        let ballot = Ballot::next(cx.id(), self.durable.promised);
+        self.durable.promised = Some(ballot);
+        self.proposer = cx.params.separate_acceptor.then(|| Proposer { ballot, asked: Votes::new() });
+        self.role = Status::Preparing { promises: [(cx.id(), self.report(cx))].gather() };
+        cx.broadcast(cx.peers(), Msg::Prepare(ballot));
+        self.begin(cx);
     }
 
     /// Phase 1b: a replica promises a ballot higher than any that it promised, and reports its votes. It repeats the
     /// report on request until it has voted in the ballot, which shows that the leader has enough promises.
-    pub(super) fn prepare(&self, me: &mut ReplicaState, src: Id, ballot: Ballot, out: &mut Out<Commands>) {
-        if me.durable.is_past(ballot) {
+    pub(super) fn prepare(&mut self, ballot: Ballot, cx: &mut Cx) {
+        if self.durable.is_past(ballot) {
             return;
         }
-        if Some(ballot) > me.durable.promised {
-            self.promise_to(me, ballot);
+        if Some(ballot) > self.durable.promised {
+            self.promise_to(ballot, cx);
         }
-        out.send(src, Msg::Promise { ballot, votes: self.report(me) });
+        cx.reply(Msg::Promise { ballot, votes: self.report(cx) });
     }
 
     /// Promises the ballot of another replica and steps down. A separate proposer is not informed, and continues.
-    fn promise_to(&self, me: &mut ReplicaState, ballot: Ballot) {
-        me.durable.promised = Some(ballot);
-        if !self.params.separate_acceptor {
-            me.role = Role::Follower;
+    fn promise_to(&mut self, ballot: Ballot, cx: &Cx) {
+        self.durable.promised = Some(ballot);
+        if !cx.params.separate_acceptor {
+            self.role = Status::Follower;
         }
     }
 
     /// Its votes in all slots, since the new leader may know none of them.
-    fn report(&self, me: &ReplicaState) -> Votes {
-        let is_told = |slot: Slot| slot > me.executed.len() || !self.breaks(Deviation::ReportOpenOnly);
-        let told = me.durable.votes.iter().filter(|(slot, _)| is_told(**slot)).map(|(slot, vote)| (*slot, *vote));
-        let next = me.durable.votes.last_key_value().map_or(1, |(slot, _)| slot + 1);
-        told.chain(self.breaks(Deviation::BlankReport).then(|| (next, Vote::blank()))).gather()
+    fn report(&self, cx: &Cx) -> Votes {
+        let is_told = |slot: Slot| slot > self.executed.len() || !cx.has(Deviation::ReportOpenOnly);
+        let told = self.durable.votes.iter().filter(|(slot, _)| is_told(**slot)).map(|(slot, vote)| (*slot, *vote));
+        let next = self.durable.votes.last_key_value().map_or(1, |(slot, _)| slot + 1);
+        told.chain(cx.has(Deviation::BlankReport).then(|| (next, Vote::blank()))).gather()
     }
 
     /// Handles a promise.
-    pub(super) fn promise(
-        &self,
-        me: &mut ReplicaState,
-        src: Id,
-        ballot: Ballot,
-        votes: Votes,
-        out: &mut Out<Commands>,
-    ) {
-        let is_own = me.ballot() == Some(ballot);
-        if let Role::Preparing { promises } = &mut me.role
+    pub(super) fn promise(&mut self, ballot: Ballot, votes: Votes, cx: &mut Cx) {
+        let is_own = self.ballot() == Some(ballot);
+        if let Status::Preparing { promises } = &mut self.role
             && is_own
         {
-            promises.insert(src, votes);
-            self.begin(me, out);
+            promises.insert(cx.sender(), votes);
+            self.begin(cx);
         }
     }
 
     /// With a quorum of promises, the leader proposes a command in each slot up to the last reported one: that of the
     /// latest vote, or a no-op if there is none. Later slots are free for new requests.
-    fn begin(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        let Role::Preparing { promises } = &me.role else { return };
-        if promises.len() < self.quorum() {
+    fn begin(&mut self, cx: &mut Cx) {
+        let Status::Preparing { promises } = &self.role else { return };
+        if promises.len() < cx.quorum {
             return;
         }
         let mut latest = Votes::new();
@@ -81,103 +69,104 @@ impl Replica {
             let known = latest.entry(*slot).or_insert(*vote);
             *known = *vote.max(known);
         }
-        if self.breaks(Deviation::IgnoreReports) {
+        if cx.has(Deviation::IgnoreReports) {
             latest.clear();
         }
         let last = latest.last_key_value().map_or(0, |(slot, _)| *slot);
-        me.role = Role::Leading { carried: last, voters: BTreeMap::new() };
+        self.role = Status::Leading { carried: last, voters: BTreeMap::new() };
         for slot in 1..=last {
-            let vote = latest.get(&slot).filter(|_| !self.breaks(Deviation::NoOpOverVote));
+            let vote = latest.get(&slot).filter(|_| !cx.has(Deviation::NoOpOverVote));
             match vote {
-                Some(vote) => self.ask_for_votes(me, slot, vote.command, out),
-                None if self.breaks(Deviation::LeaveHoles) => {}
-                None => self.ask_for_votes(me, slot, Command::NoOp, out),
+                Some(vote) => self.ask_for_votes(slot, vote.command, cx),
+                None if cx.has(Deviation::LeaveHoles) => {}
+                None => self.ask_for_votes(slot, Command::NoOp, cx),
             }
         }
     }
 
     /// The leader assigns the next slot to a new request, and repeats the reply to an executed one. If it also carried
     /// the request over from an earlier ballot, the client table detects the duplicate.
-    pub(super) fn request(&self, me: &mut ReplicaState, request: Request, out: &mut Out<Commands>) {
-        let (Role::Leading { carried, .. }, Some(ballot)) = (&me.role, me.ballot()) else { return };
-        if request.reads && self.breaks(Deviation::LocalRead) {
-            return self.reply(me, request, me.executed.len(), out);
+    pub(super) fn request(&mut self, request: Request, cx: &mut Cx) {
+        let (Status::Leading { carried, .. }, Some(ballot)) = (&self.role, self.ballot()) else { return };
+        if request.reads && cx.has(Deviation::LocalRead) {
+            return self.reply(request, self.executed.len(), cx);
         }
         let command = Command::Request(request);
-        if let Some(ix) = me.executed.iter().position(|done| *done == command) {
-            return self.reply(me, request, ix + 1, out);
+        if let Some(ix) = self.executed.iter().position(|done| *done == command) {
+            return self.reply(request, ix + 1, cx);
         }
-        let new = || me.asked().iter().filter(|(slot, vote)| *slot > carried && vote.ballot == ballot);
+        let new = || self.asked().iter().filter(|(slot, vote)| *slot > carried && vote.ballot == ballot);
         if new().all(|(_, vote)| vote.command != command) {
             let slot = new().map(|(slot, _)| *slot).max().unwrap_or(*carried) + 1;
-            if self.params.has_slot(slot) {
-                self.ask_for_votes(me, slot, command, out);
+            if cx.params.has_slot(slot) {
+                self.ask_for_votes(slot, command, cx);
             }
         }
     }
 
     /// Phase 2a: the leader votes first, or asks its own acceptor as well.
-    fn ask_for_votes(&self, me: &mut ReplicaState, slot: Slot, command: Command, out: &mut Out<Commands>) {
-        let ballot = me.ballot();
-        let (Role::Leading { voters, .. }, Some(ballot)) = (&mut me.role, ballot) else { return };
+    fn ask_for_votes(&mut self, slot: Slot, command: Command, cx: &mut Cx) {
+        let ballot = self.ballot();
+        let (Status::Leading { voters, .. }, Some(ballot)) = (&mut self.role, ballot) else { return };
         let vote = Vote { ballot, command };
-        let has_voted = match &mut me.proposer {
+        let has_voted = match &mut self.proposer {
             None => {
-                me.durable.votes.insert(slot, vote);
+                self.durable.votes.insert(slot, vote);
                 true
             }
             Some(proposer) => {
                 proposer.asked.insert(slot, vote);
-                out.send(self.id, Msg::Accept(slot, vote));
-                self.breaks(Deviation::CountOwnVoteEarly)
+                cx.send(cx.id(), Msg::Accept(slot, vote));
+                cx.has(Deviation::CountOwnVoteEarly)
             }
         };
-        voters.insert(slot, has_voted.then_some(self.id).into_iter().gather());
-        out.broadcast(&self.peers, &Msg::Accept(slot, vote));
-        self.advance(me, out);
+        voters.insert(slot, has_voted.then_some(cx.id()).into_iter().gather());
+        cx.broadcast(cx.peers(), Msg::Accept(slot, vote));
+        self.advance(cx);
     }
 
     /// Resends the Prepare, or the Accepts that have no quorum yet.
-    pub(super) fn ask_again(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        let Some(ballot) = me.ballot() else { return };
-        match &me.role {
-            Role::Follower => {}
-            Role::Preparing { .. } => out.broadcast(&self.peers, &Msg::Prepare(ballot)),
-            Role::Leading { voters, .. } => {
-                let open = voters.iter().filter(|(_, voters)| voters.len() < self.quorum());
-                for (slot, vote) in open.filter_map(|(slot, _)| Some((slot, me.asked().get(slot)?))) {
-                    if me.proposer.is_some() {
-                        out.send(self.id, Msg::Accept(*slot, *vote));
+    pub(super) fn ask_again(&self, cx: &mut Cx) {
+        let Some(ballot) = self.ballot() else { return };
+        match &self.role {
+            Status::Follower => {}
+            Status::Preparing { .. } => cx.broadcast(cx.peers(), Msg::Prepare(ballot)),
+            Status::Leading { voters, .. } => {
+                let quorum = cx.quorum;
+                let open = voters.iter().filter(|(_, voters)| voters.len() < quorum);
+                for (slot, vote) in open.filter_map(|(slot, _)| Some((slot, self.asked().get(slot)?))) {
+                    if self.proposer.is_some() {
+                        cx.send(cx.id(), Msg::Accept(*slot, *vote));
                     }
-                    out.broadcast(&self.peers, &Msg::Accept(*slot, *vote));
+                    cx.broadcast(cx.peers(), Msg::Accept(*slot, *vote));
                 }
             }
         }
-        out.set_timer(Timer::Resend, model_timeout());
+        cx.set_timer(Timer::Resend);
     }
 
     /// Phase 2b: a replica votes unless it has promised a higher ballot.
-    pub(super) fn accept(&self, me: &mut ReplicaState, src: Id, slot: Slot, vote: Vote, out: &mut Out<Commands>) {
-        let is_allowed = Some(vote.ballot) >= me.durable.promised;
-        if !is_allowed && !self.breaks(Deviation::AcceptNoCheck) {
+    pub(super) fn accept(&mut self, slot: Slot, vote: Vote, cx: &mut Cx) {
+        let is_allowed = Some(vote.ballot) >= self.durable.promised;
+        if !is_allowed && !cx.has(Deviation::AcceptNoCheck) {
             return;
         }
-        if Some(vote.ballot) > me.durable.promised {
-            self.promise_to(me, vote.ballot);
+        if Some(vote.ballot) > self.durable.promised {
+            self.promise_to(vote.ballot, cx);
         }
-        me.durable.votes.insert(slot, vote);
-        out.send(src, Msg::Accepted(slot, vote.ballot));
+        self.durable.votes.insert(slot, vote);
+        cx.reply(Msg::Accepted(slot, vote.ballot));
     }
 
     /// Handles a vote. Duplicates are ignored.
-    pub(super) fn accepted(&self, me: &mut ReplicaState, src: Id, slot: Slot, ballot: Ballot, out: &mut Out<Commands>) {
-        let is_own = me.ballot() == Some(ballot);
-        if let Role::Leading { voters, .. } = &mut me.role
+    pub(super) fn accepted(&mut self, slot: Slot, ballot: Ballot, cx: &mut Cx) {
+        let is_own = self.ballot() == Some(ballot);
+        if let Status::Leading { voters, .. } = &mut self.role
             && is_own
             && let Some(voters) = voters.get_mut(&slot)
-            && voters.insert(src)
+            && voters.insert(cx.sender())
         {
-            self.advance(me, out);
+            self.advance(cx);
         }
     }
 }
