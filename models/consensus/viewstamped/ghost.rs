@@ -6,9 +6,8 @@ use quorate::model::{CallFact, Cause, Facts, Operations, Step};
 use quorate::{Id, Rename, history};
 use serde::Serialize;
 
-use super::member::{Member, State};
 use super::message::{Entry, Log, Msg, View};
-use super::replica::{ReplicaState, Status};
+use super::{Member, Replica, State, Status};
 use crate::consensus::tally::Operation;
 
 pub(super) type Committed = BTreeMap<(usize, Entry), View>;
@@ -82,21 +81,21 @@ pub(super) fn observe(replicas: usize, operation: Operation, step: &Step<'_, Mem
                 facts.push(Fact::Transferred);
             }
         }
-        (None, Some(State::Client { .. })) if matches!(step.cause, Cause::Start) => {
+        (None, Some(State::Client(_))) if matches!(step.cause, Cause::Start) => {
             facts.push(Fact::Call(CallFact::Invoked(step.node, operation)));
         }
-        (Some(before), Some(State::Client { .. })) if Some(before) != step.after => of_client(operation, step, facts),
+        (Some(before), Some(State::Client(_))) if Some(before) != step.after => of_client(operation, step, facts),
         _ => {}
     }
 }
 
-fn of_commitment(before: Option<&ReplicaState>, after: &ReplicaState, facts: &mut Facts<Fact>) {
+fn of_commitment(before: Option<&Replica>, after: &Replica, facts: &mut Facts<Fact>) {
     let known = before.map_or(0, |before| before.record.commit);
     let new = (known + 1..=after.record.commit).filter_map(|op| Some((op, *after.record.log.get(op - 1)?)));
     facts.extend(new.map(|(op, entry)| Fact::Committed(after.view, op, entry)));
 }
 
-fn of_view(node: Id, replicas: usize, before: Option<&ReplicaState>, after: &ReplicaState, facts: &mut Facts<Fact>) {
+fn of_view(node: Id, replicas: usize, before: Option<&Replica>, after: &Replica, facts: &mut Facts<Fact>) {
     let was_normal = before.is_some_and(|before| before.is_normal() && before.view == after.view);
     if after.view > 0 && after.is_normal() && !was_normal && usize::from(node) == after.view % replicas {
         facts.push(Fact::Began(after.view, after.record.log.clone()));
@@ -121,10 +120,10 @@ fn of_client(operation: Operation, step: &Step<'_, Member>, facts: &mut Facts<Fa
 
 impl State {
     /// The state of a replica.
-    pub(super) fn replica(&self) -> Option<&ReplicaState> {
+    pub(super) fn replica(&self) -> Option<&Replica> {
         match self {
             Self::Replica(me) => Some(me),
-            Self::Client { .. } => None,
+            Self::Client(_) => None,
         }
     }
 }

@@ -1,6 +1,12 @@
 //! Viewstamped Replication Revisited: a primary orders the requests of clients, and a new one takes over with the most
 //! recent log of a majority.
 //!
+//! How can replicas keep every request that a client saw committed, although the primary fails and nothing is on disk?
+//!
+//! Replica 0, the primary of view 0, sends Prepare for a request. Replica 2 acknowledges it. Two of three now have the
+//! request, so it is committed, and the client gets its reply. Replica 0 fails. Replica 1, the primary of view 1, collects
+//! the logs of two replicas. One of any two has the request, so view 1 begins with it.
+//!
 //! **Source.** Barbara Liskov and James Cowling, [*Viewstamped Replication Revisited*] (MIT-CSAIL-TR-2012-021),
 //! sections 4.1 (normal operation), 4.2 (view changes), 4.3 (recovery), 5.2 (state transfer).
 //!
@@ -62,14 +68,13 @@
 //! |---|---|
 //! | `message` | views, the log, the messages |
 //! | `stored` | what survives a crash |
-//! | `replica` | a replica's state, message dispatch |
+//! | `replica` | a replica's status, and the rule for each message |
 //! | `normal` | section 4.1 |
 //! | `view_change` | section 4.2 |
 //! | `recovery` | section 4.3 |
 //! | `transfer` | section 5.2 |
 //! | `start` | states to start from |
 //! | `client` | a client |
-//! | `member` | replicas and clients as one actor |
 //! | `ghost` | what the observer records |
 //! | `properties` | the properties |
 //!
@@ -77,7 +82,6 @@
 
 mod client;
 mod ghost;
-mod member;
 mod message;
 mod normal;
 mod properties;
@@ -88,243 +92,140 @@ mod stored;
 mod transfer;
 mod view_change;
 
-use quorate::Id;
-use quorate::model::{
-    Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions,
-    Retransmission, Roster, Step, Symmetry,
-};
-use quorate::stateright::actor::Envelope;
+use quorate::Envelope;
+use quorate::model::{Cause, Environment, Facts, Hints, Node, Retransmission, Step, Symmetry};
 use quorate::system::Linearization;
 
 use super::tally::{Operation, Tally};
-pub use client::Client;
 pub use ghost::{Fact, Ghost};
-pub use member::{Member, State};
-pub use message::{Entry, Log, Msg, Record, Response, Timer, View, Vote};
-pub use replica::{Replica, ReplicaState, Status};
+pub use message::{Entry, Log, Record, Response, View, Vote};
+pub use replica::Status;
 pub use start::Start;
-pub use stored::{Commands, Stored};
+pub use stored::Stored;
 
-quorate::params! {
+quorate::protocol! {
+    /// Viewstamped Replication Revisited.
+    pub protocol Viewstamped;
+    name "viewstamped-replication";
+    source "Liskov and Cowling, Viewstamped Replication Revisited (2012), sections 4 and 5.2";
+    modelled "clients, reads through the log, normal operation, view changes, recovery of replicas without a disk, \
+              state transfer";
+    left_out "checkpoints and log collection, which save time and space; reconfiguration; the operations (a result is \
+              a position in the log); reads under leases or at backups; non-deterministic operations; recovery of \
+              clients that have lost their request-number; witnesses, batches and shorter messages";
+
     /// The size of the cluster, and the bounds of the search.
-    pub struct Params {
+    params {
         /// Number of replicas, 2f + 1.
-        pub replicas: usize = 3, in 3..=7;
+        replicas = 3 in 3..=7,
         /// Number of clients that write.
-        pub clients: usize = 1, in 1..=3;
+        clients = 1 in 1..=3,
         /// Number of clients that read.
-        pub readers: usize = 0, in 0..=2;
+        readers = 0 in 0..=2,
         /// Number of requests of each client, one after the other.
-        pub operations: usize = 1, in 1..=3;
+        operations = 1 in 1..=3,
         /// Number of requests of each reader; 0 stands for `operations`.
-        pub reads: usize = 0, in 0..=3;
+        reads = 0 in 0..=3,
         /// Number of views. No view change starts in the last one.
-        pub views: usize = 2, in 1..=6;
+        views = 2 in 1..=6,
         /// How many replicas, from the last on, begin view changes by themselves; 0 stands for all. The others join.
-        pub watchers: usize = 0, in 0..=7;
+        watchers = 0 in 0..=7,
         /// Whether a replica that hears of a later view, or lacks a request, fetches the missing entries. Otherwise it
         /// waits.
-        pub state_transfer: bool = false;
+        state_transfer = false,
         /// Whether a replica writes the number of its view to disk before it acts in it. The paper has nothing on disk.
-        pub durable_view: bool = false;
+        durable_view = false,
         /// Whether a client resends an unanswered request, and replicas retransmit. Only `progress` needs this.
-        pub resends: bool = true;
+        resends = true,
         /// The state in which a run starts.
-        pub start: Start = Start::Empty;
+        start = Start::Empty,
     }
-}
 
-impl Params {
-    /// The number of requests of a client.
-    fn requests(&self, is_reader: bool) -> usize {
-        if is_reader && self.reads > 0 { self.reads } else { self.operations }
-    }
-}
-
-quorate::deviations! {
     /// Mistakes of a replica.
-    pub enum Deviation {
+    deviations {
         /// The primary commits with one acknowledgement less than it needs.
-        CommitEarly = "commit-early" breaks "committed-kept";
+        CommitEarly breaks committed_kept,
         /// The primary answers before the request is committed.
-        ReplyEarly = "reply-early" breaks "linearizable";
+        ReplyEarly breaks linearizable,
         /// The primary answers reads from what it has executed, without the backups.
-        LocalRead = "local-read" breaks "linearizable";
+        LocalRead breaks linearizable,
         /// The primary appends a request that is already in its log.
-        NoClientTable = "no-client-table" breaks "executed-once";
+        NoClientTable breaks executed_once,
         /// A backup appends a request although it lacks an earlier one.
-        PrepareWithGap = "prepare-with-gap" breaks "agreement";
+        PrepareWithGap breaks agreement,
         /// The new primary begins with one vote less than it needs.
-        DoViewChangeF = "do-view-change-f" breaks "committed-kept";
+        DoViewChangeF breaks committed_kept,
         /// The new primary keeps its own log.
-        OwnLog = "own-log" breaks "committed-kept";
+        OwnLog breaks committed_kept,
         /// The new primary takes a log of the latest view, not the longest of those.
-        ViewOnly = "view-only" breaks "committed-kept";
+        ViewOnly breaks committed_kept,
         /// The new primary takes the longest log, regardless of its view.
-        LongestLog = "longest-log" breaks "committed-kept";
+        LongestLog breaks committed_kept,
         /// A replica sends DoViewChange without waiting for StartViewChange messages.
-        NoStartViewChangeWait = "no-start-view-change-wait" breaks "committed-kept";
+        NoStartViewChangeWait breaks committed_kept,
         /// A replica obeys the StartView of an earlier view.
-        OldStartView = "old-start-view" breaks "view-monotone";
+        OldStartView breaks view_monotone,
         /// A backup does not acknowledge the uncommitted entries in the log of a new view.
-        NoAckAfterStartView = "no-ack-after-start-view" breaks "progress";
+        NoAckAfterStartView breaks progress,
         /// A restarted replica takes part without waiting for its recovery.
-        RecoveringParticipates = "recovering-participates" breaks "committed-kept";
+        RecoveringParticipates breaks committed_kept,
         /// A replica that recovers waits for one answer less than it needs.
-        RecoveryF = "recovery-f" breaks "committed-kept";
+        RecoveryF breaks committed_kept,
         /// A replica that recovers takes the log of any primary that answers, although another answer names a later
         /// view.
-        RecoveryAnyView = "recovery-any-view" breaks "committed-kept";
+        RecoveryAnyView breaks committed_kept,
         /// A recovered replica does not acknowledge the uncommitted entries that it received.
-        NoAckAfterRecovery = "no-ack-after-recovery" breaks "progress";
+        NoAckAfterRecovery breaks progress,
         /// A replica uses the same nonce each time that it recovers.
-        NoNonce = "no-nonce" breaks "committed-kept";
+        NoNonce breaks committed_kept,
         /// A replica that learns of a later view truncates its log to the commit-number, and enters that view before it
         /// has the view's log.
-        StateTransferLiteral = "state-transfer-literal" breaks "committed-kept";
-    }
-}
-
-/// Viewstamped Replication with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Viewstamped {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Viewstamped {
-    fn replica_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.params.replicas)
+        StateTransferLiteral breaks committed_kept,
     }
 
-    fn replica(&self, id: Id) -> Member {
-        let peers = self.replica_ids().into_iter().filter(|peer| *peer != id).collect();
-        Member::Replica(Replica { id, peers, params: self.params.clone(), deviations: self.deviations })
+    require params.replicas % 2 == 1, "`replicas` is {}, but must be odd (2f + 1)", params.replicas;
+    require params.watchers <= params.replicas,
+        "`watchers` is {}, but there are only {} replicas", params.watchers, params.replicas;
+    require params.start == Start::Empty || params.replicas == 3 && params.views >= 2,
+        "a start other than `empty` needs 3 replicas and at least 2 views";
+    /// The number of replicas that may fail, out of 2f + 1.
+    let f: usize = params.replicas / 2;
+
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+
+    /// A replica's state (figure 2), all of which a crash destroys.
+    role replica: [Replica; params.replicas] {
+        /// How often it has started.
+        incarnation: usize,
+        /// The view-number.
+        ///
+        /// Invariant: it never decreases while the replica is up.
+        view: View,
+        /// Its status.
+        status: Status = Status::Normal { prepared: BTreeMap::new() },
+        /// The log and the commit-number.
+        record: Record,
+        /// The latest view in which its status was normal.
+        last_normal: View,
     }
-
-    fn client(&self, reads: bool) -> Member {
-        let repeats = self.params.resends;
-        Member::Client(Client { replicas: self.replica_ids(), operations: self.params.requests(reads), reads, repeats })
+    /// A client.
+    role client: [Client; params.clients] {
+        /// The number of its open request, from 1. One past the last when all are answered.
+        request: usize = 1,
     }
+    role reader: [Client; params.readers];
+    storage Stored;
+    tagged;
+    symmetric client, reader;
+    // A message may come late, and more than once.
+    network Duplicating;
+    history Ghost;
+    properties properties::all();
 
-    /// The operation of a client. The result is unused for a replica.
-    fn operation(&self, node: Id) -> Operation {
-        let reads = usize::from(node) >= self.params.replicas + self.params.clients;
-        if reads { Operation::Read } else { Operation::Append }
-    }
-}
-
-impl Protocol for Viewstamped {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "viewstamped-replication",
-        title: "Viewstamped Replication Revisited",
-        source: "Liskov and Cowling, Viewstamped Replication Revisited (2012), sections 4 and 5.2",
-        modelled: "clients, reads through the log, normal operation, view changes, recovery of replicas without a \
-                   disk, state transfer",
-        left_out: "checkpoints and log collection, which save time and space; reconfiguration; the operations (a \
-                   result is a position in the log); reads under leases or at backups; non-deterministic operations; \
-                   recovery of clients that have lost their request-number; witnesses, batches and shorter messages",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
-    const RETRANSMISSION: Option<Retransmission<Self>> =
-        Some(Retransmission::new("replicas retransmit the messages of their view, and Recovery", retransmits));
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ghost;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.replicas.is_multiple_of(2) {
-            return Err(format!("`replicas` is {}, but must be odd (2f + 1)", params.replicas));
-        }
-        if params.watchers > params.replicas {
-            return Err(format!("`watchers` is {}, but there are only {} replicas", params.watchers, params.replicas));
-        }
-        if params.start != Start::Empty && (params.replicas != 3 || params.views < 2) {
-            return Err("a start other than `empty` needs 3 replicas and at least 2 views".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("replica", self.replica_ids().into_iter().map(|id| self.replica(id)))
-            .role("client", (0..self.params.clients).map(|_| self.client(false)))
-            .role("reader", (0..self.params.readers).map(|_| self.client(true)))
-    }
-
-    /// A message may come late, and more than once.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Ghost {
-        Ghost::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        ghost::observe(self.params.replicas, self.operation(step.node), step, facts);
-    }
-
-    fn linearization(ghost: &Ghost) -> Option<Linearization> {
-        Some(ghost.calls.linearization(Tally::default()))
-    }
-
-    /// Clients of one kind are interchangeable.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        if self.params.start == Start::Handover {
-            return None;
-        }
-        let asking = |from: usize, count: usize| Id::vec_from(from..from + count);
-        let first = self.params.replicas;
-        let readers = asking(first + self.params.clients, self.params.readers);
-        Some(Symmetry::of_groups([asking(first, self.params.clients), readers]))
-    }
-
-    /// These messages are stale: a second reply to a client, a response to an earlier recovery, and, with
-    /// `durable_view`, any message of an earlier view.
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        let (incarnation, view) = match (node.state, node.storage) {
-            (Some(State::Client { request: open }), _) | (None, Some(Stored::Client { request: open })) => {
-                return matches!(message.msg, Msg::Reply { request, .. } if request < *open);
-            }
-            (Some(State::Replica(me)), _) => (me.incarnation, me.view_on_disk()),
-            (None, Some(Stored::Replica { incarnation, view })) => (*incarnation, *view),
-            (None, None) => return false,
-        };
-        match message.msg {
-            Msg::RecoveryResponse { nonce, .. } => nonce < incarnation && !self.deviations.has(Deviation::NoNonce),
-            Msg::Prepare { view: of, .. }
-            | Msg::PrepareOk { view: of, .. }
-            | Msg::Commit { view: of, .. }
-            | Msg::StartViewChange { view: of }
-            | Msg::DoViewChange { view: of, .. }
-            | Msg::StartView { view: of, .. }
-            | Msg::GetState { view: of, .. }
-            | Msg::NewState { view: of, .. } => self.params.durable_view && of < view,
-            Msg::Request { .. } | Msg::Reply { .. } | Msg::Recovery { .. } => false,
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
-        let is_disturbed = params.start != Start::Empty || environment.has_faults();
-        let request_count = params.clients * params.operations + params.readers * params.operations.max(params.reads);
-        Hints::default()
-            .conditional(environment.has_faults(), &["progress"], "the primary and a quorum are in the latest view")
-            .unused_unless(params.start != Start::Empty, &["start"])
-            .off_unless(environment.crashes.total.allows_any(), &["recovered"], "--crashes 1")
-            .off_unless(params.state_transfer, &["transferred"], "-p state_transfer=true")
-            .off_unless(request_count > 1 || is_disturbed, &["agreement"], "-p operations=2")
-            .off_unless(params.views > 2 || params.state_transfer || is_disturbed, &["view-monotone"], "-p views=3")
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request { request, reads: true } => "REQUEST {request}: read",
             Msg::Request { request, reads: false } => "REQUEST {request}: write",
@@ -352,10 +253,85 @@ impl Protocol for Viewstamped {
         }
     }
 
-    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
-        let (Cause::Start, Some(State::Replica(me))) = (&step.cause, step.after) else { return None };
-        (me.view > 0 || !me.record.log.is_empty())
-            .then(|| format!("{:?} in view {}, op {}", me.status, me.view, me.record.log.len()))
+    impl {
+        const RETRANSMISSION: Option<Retransmission<Self>> =
+            Some(Retransmission::new("replicas retransmit the messages of their view, and Recovery", retransmits));
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ghost::observe(self.params.replicas, self.operation(step.node), step, facts);
+        }
+
+        fn linearization(ghost: &Ghost) -> Option<Linearization> {
+            Some(ghost.calls.linearization(Tally::default()))
+        }
+
+        /// Clients of one kind are interchangeable.
+        fn symmetry(&self) -> Option<Symmetry<Self>> {
+            if self.params.start == Start::Handover {
+                return None;
+            }
+            Some(Symmetry::of_groups([self.client.to_vec(), self.reader.to_vec()]))
+        }
+
+        /// These messages are stale: a second reply to a client, a response to an earlier recovery, and, with
+        /// `durable_view`, any message of an earlier view.
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            let (incarnation, view) = match (node.state, node.storage) {
+                (Some(State::Client(Client { request: open })), _) | (None, Some(Stored::Client { request: open })) => {
+                    return matches!(message.msg, Msg::Reply { request, .. } if request < *open);
+                }
+                (Some(State::Replica(me)), _) => (me.incarnation, me.view_on_disk()),
+                (None, Some(Stored::Replica { incarnation, view })) => (*incarnation, *view),
+                (None, None) => return false,
+            };
+            match message.msg {
+                Msg::RecoveryResponse { nonce, .. } => nonce < incarnation && !self.has(Deviation::NoNonce),
+                Msg::Prepare { view: of, .. }
+                | Msg::PrepareOk { view: of, .. }
+                | Msg::Commit { view: of, .. }
+                | Msg::StartViewChange { view: of }
+                | Msg::DoViewChange { view: of, .. }
+                | Msg::StartView { view: of, .. }
+                | Msg::GetState { view: of, .. }
+                | Msg::NewState { view: of, .. } => self.params.durable_view && of < view,
+                Msg::Request { .. } | Msg::Reply { .. } | Msg::Recovery { .. } => false,
+            }
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            let is_disturbed = params.start != Start::Empty || environment.has_faults();
+            let request_count = params.clients * params.operations + params.readers * params.operations.max(params.reads);
+            Hints::default()
+                .conditional(environment.has_faults(), &["progress"], "the primary and a quorum are in the latest view")
+                .unused_unless(params.start != Start::Empty, &["start"])
+                .off_unless(environment.crashes.total.allows_any(), &["recovered"], "--crashes 1")
+                .off_unless(params.state_transfer, &["transferred"], "-p state_transfer=true")
+                .off_unless(request_count > 1 || is_disturbed, &["agreement"], "-p operations=2")
+                .off_unless(params.views > 2 || params.state_transfer || is_disturbed, &["view-monotone"], "-p views=3")
+        }
+
+        fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+            let (Cause::Start, Some(State::Replica(me))) = (&step.cause, step.after) else { return None };
+            (me.view > 0 || !me.record.log.is_empty())
+                .then(|| format!("{:?} in view {}, op {}", me.status, me.view, me.record.log.len()))
+        }
+    }
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Viewstamped>;
+
+impl Params {
+    /// The number of requests of a client.
+    fn requests(&self, is_reader: bool) -> usize {
+        if is_reader && self.reads > 0 { self.reads } else { self.operations }
+    }
+}
+
+impl Viewstamped {
+    /// The operation of a client. The result is unused for a replica.
+    fn operation(&self, node: Id) -> Operation {
+        if self.reader.contains(&node) { Operation::Read } else { Operation::Append }
     }
 }
 

@@ -4,11 +4,10 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 use quorate::{Id, fields};
 
-use super::Viewstamped;
 use super::ghost::{Began, Calls, Committed, Ghost};
-use super::member::{Member, State};
 use super::message::View;
 use super::stored::Stored;
+use super::{Client, Member, State, Viewstamped};
 use crate::consensus::tally::{Operation, Tally};
 
 /// All properties.
@@ -173,7 +172,7 @@ fn recovered(_: &Viewstamped, replicas: &[Option<Id>]) -> Option<Evidence> {
 /// The open request of a client, also of one that is down; 0 when all are answered. `None` for a replica.
 fn open_request(vr: &Viewstamped, node: &Node<'_, Member>) -> Option<(Id, usize)> {
     let request = match (node.state, node.storage) {
-        (Some(State::Client { request }), _) | (None, Some(Stored::Client { request })) => *request,
+        (Some(State::Client(Client { request })), _) | (None, Some(Stored::Client { request })) => *request,
         _ => return None,
     };
     Some((node.id, if request > vr.params.requests(vr.operation(node.id) == Operation::Read) { 0 } else { request }))

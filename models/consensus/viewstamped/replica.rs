@@ -1,43 +1,12 @@
-//! A replica: its state, and message dispatch.
+//! A replica: its status, and the rule for each message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Role, WriteAhead};
-use quorate::{Id, Out, Rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Entry, Msg, Record, Response, Timer, View, Vote};
 use super::start::Event;
-use super::stored::{Commands, Stored};
-use super::{Deviation, Params};
-
-/// A replica and its configuration.
-#[derive(Clone, Debug)]
-pub struct Replica {
-    pub(super) id: Id,
-    /// The other replicas.
-    pub(super) peers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-/// A replica's state (figure 2), all of which a crash destroys.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub struct ReplicaState {
-    /// How often it has started.
-    pub incarnation: usize,
-    /// The view-number.
-    ///
-    /// Invariant: it never decreases while the replica is up.
-    pub view: View,
-    /// Its status.
-    pub status: Status,
-    /// The log and the commit-number.
-    pub record: Record,
-    /// The latest view in which its status was normal.
-    pub last_normal: View,
-}
+use super::{Cx, Deviation, Entry, Msg, Replica, Response, Role, Stored, Timer, View, Viewstamped, Vote};
 
 /// The status of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
@@ -63,7 +32,7 @@ pub enum Status {
     },
 }
 
-impl ReplicaState {
+impl Replica {
     /// Whether its status is normal.
     pub fn is_normal(&self) -> bool {
         matches!(self.status, Status::Normal { .. })
@@ -94,117 +63,99 @@ impl ReplicaState {
     }
 }
 
+impl Role for Replica {
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            Some(Stored::Replica { incarnation, view }) => self.recover(*incarnation, *view, cx),
+            Some(Stored::Client { .. }) | None => self.start(cx),
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        self.receive(cx.sender(), msg, cx);
+        self.set_timer(cx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        if timer == Timer::ViewChange {
+            self.begin_view_change(self.view + 1, cx);
+            self.set_timer(cx);
+        }
+    }
+}
+
 impl Replica {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    /// f: the number of replicas that may fail, out of 2f + 1.
-    pub(super) fn f(&self) -> usize {
-        self.peers.len() / 2
-    }
-
-    /// Section 4: the primary of a view is chosen by its number, round robin.
-    pub(super) fn primary_of(&self, view: View) -> Id {
-        Id::from(view % (self.peers.len() + 1))
-    }
-
     /// Whether it is the primary of a view in which it takes part.
-    pub(super) fn leads(&self, me: &ReplicaState) -> bool {
-        me.is_normal() && self.primary_of(me.view) == self.id
+    pub(super) fn leads(&self, cx: &Cx) -> bool {
+        self.is_normal() && cx.primary_of(self.view) == cx.id()
     }
 
-    /// The initial state.
-    fn start(&self, out: &mut Out<Commands>) -> ReplicaState {
-        let mut me = ReplicaState {
-            incarnation: 0,
-            view: 0,
-            status: Status::Normal { prepared: BTreeMap::new() },
-            record: Record::default(),
-            last_normal: 0,
-        };
-        for event in self.params.start.events(self.id, self.nonce(1)) {
+    /// The first start: replays the events that lead to the state in which the run starts.
+    fn start(&mut self, cx: &mut Cx) {
+        for event in cx.params.start.events(cx.id(), cx.nonce(1)) {
             match event {
-                Event::Timeout => self.on_timeout(self.id, &mut me, &Timer::ViewChange, out),
-                Event::Restart => me = self.recover(me.incarnation, me.view, &mut Out::new()),
-                Event::Receive(src, msg) => self.receive(&mut me, Id::from(src), msg, out),
+                Event::Timeout => self.on_timer(Timer::ViewChange, cx),
+                Event::Restart => *self = Self::restarted(self.incarnation, self.view),
+                Event::Receive(src, msg) => self.receive(Id::from(src), msg, cx),
             }
         }
-        self.save(&me, out);
-        self.set_timer(&me, out);
-        me
+        self.save(cx);
+        self.set_timer(cx);
     }
 
     /// The paper keeps no protocol state on disk. The incarnation stands for the source of unique nonces (section 4.3:
     /// a clock, or a counter on disk).
-    pub(super) fn save(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        let view = if self.params.durable_view { me.view } else { 0 };
-        out.save_before_sending(Stored::Replica { incarnation: me.incarnation, view });
+    pub(super) fn save(&self, cx: &mut Cx) {
+        let view = if cx.params.durable_view { self.view_on_disk() } else { 0 };
+        cx.save_before_sending(Stored::Replica { incarnation: self.incarnation, view });
     }
 
     /// Dispatches a message to its handler.
-    fn receive(&self, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn receive(&mut self, src: Id, msg: Msg, cx: &mut Cx) {
         if let Msg::RecoveryResponse { nonce, response } = msg {
-            return self.recovery_response(me, src, nonce, response, out);
+            return self.recovery_response(src, nonce, response, cx);
         }
         // Section 4.3: a recovering replica ignores all other messages.
-        let is_recovering = matches!(me.status, Status::Recovering { .. });
-        if is_recovering && !self.breaks(Deviation::RecoveringParticipates) {
+        let is_recovering = matches!(self.status, Status::Recovering { .. });
+        if is_recovering && !cx.has(Deviation::RecoveringParticipates) {
             return;
         }
         match msg {
-            Msg::Request { request, reads } => self.request(me, Entry { client: src, request, reads }, out),
-            Msg::Prepare { view, op, entry, commit } => self.prepare(me, src, view, op, entry, commit, out),
-            Msg::PrepareOk { view, op } => self.prepare_ok(me, src, view, op, out),
-            Msg::Commit { view, commit } => self.commit(me, src, view, commit, out),
-            Msg::StartViewChange { view } => self.start_view_change(me, src, view, out),
-            Msg::DoViewChange { view, vote } => self.do_view_change(me, src, view, vote, out),
-            Msg::StartView { view, record } => self.start_view(me, src, view, record, out),
-            Msg::Recovery { nonce } => self.recovery(me, src, nonce, out),
-            Msg::GetState { view, op } => self.get_state(me, src, view, op, out),
+            Msg::Request { request, reads } => self.request(Entry { client: src, request, reads }, cx),
+            Msg::Prepare { view, op, entry, commit } => self.prepare(src, view, op, entry, commit, cx),
+            Msg::PrepareOk { view, op } => self.prepare_ok(src, view, op, cx),
+            Msg::Commit { view, commit } => self.commit(src, view, commit, cx),
+            Msg::StartViewChange { view } => self.start_view_change(src, view, cx),
+            Msg::DoViewChange { view, vote } => self.do_view_change(src, view, vote, cx),
+            Msg::StartView { view, record } => self.start_view(src, view, record, cx),
+            Msg::Recovery { nonce } => self.recovery(src, nonce, cx),
+            Msg::GetState { view, op } => self.get_state(src, view, op, cx),
             Msg::NewState { view, after, entries, commit } => {
-                self.new_state(me, src, view, after, &entries, commit, out);
+                self.new_state(src, view, after, &entries, commit, cx);
             }
             Msg::Reply { .. } | Msg::RecoveryResponse { .. } => {}
         }
     }
 
     /// Sets the view-change timer, which runs at a backup and during a view change.
-    fn set_timer(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        let watches = match me.status {
-            Status::Normal { .. } => self.primary_of(me.view) != self.id,
+    fn set_timer(&self, cx: &mut Cx) {
+        let watches = match self.status {
+            Status::Normal { .. } => cx.primary_of(self.view) != cx.id(),
             Status::ViewChange { .. } => true,
             Status::Recovering { .. } => false,
         };
-        let others = (self.peers.len() + 1).saturating_sub(self.params.watchers);
-        let is_watcher = self.params.watchers == 0 || usize::from(self.id) >= others;
-        match watches && is_watcher && me.view + 1 < self.params.views {
-            true => out.set_timer(Timer::ViewChange, model_timeout()),
-            false => out.cancel_timer(Timer::ViewChange),
+        let others = cx.params.replicas.saturating_sub(cx.params.watchers);
+        let is_watcher = cx.params.watchers == 0 || usize::from(cx.id()) >= others;
+        match watches && is_watcher && self.view + 1 < cx.params.views {
+            true => cx.set_timer(Timer::ViewChange),
+            false => cx.cancel_timer(Timer::ViewChange),
         }
     }
 }
 
-impl Role for Replica {
-    type Commands = Commands;
-    type State = ReplicaState;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> ReplicaState {
-        match saved {
-            Some(Stored::Replica { incarnation, view }) => self.recover(*incarnation, *view, out),
-            Some(Stored::Client { .. }) | None => self.start(out),
-        }
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        self.receive(me, src, msg, out);
-        self.set_timer(me, out);
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ReplicaState, timer: &Timer, out: &mut Out<Commands>) {
-        if *timer == Timer::ViewChange {
-            self.begin_view_change(me, me.view + 1, out);
-            self.set_timer(me, out);
-        }
+impl Viewstamped {
+    /// Section 4: the primary of a view is chosen by its number, round robin.
+    pub(super) fn primary_of(&self, view: View) -> Id {
+        Id::from(view % self.params.replicas)
     }
 }

@@ -3,10 +3,7 @@
 use quorate::Rename;
 use serde::Serialize;
 
-use super::message::{Msg, Timer, View};
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
+use super::message::View;
 
 /// The state that survives a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]

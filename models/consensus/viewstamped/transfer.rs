@@ -5,64 +5,51 @@
 //! by a replica in that view. If the replica then counts as normal in that view, or contributes the short log to
 //! the next one, its copy of a committed request is lost. Here it changes nothing until the response arrives.
 
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::Deviation;
-use super::message::{Log, Msg, View};
-use super::replica::{Replica, ReplicaState, Status};
-use super::stored::Commands;
+use super::{Cx, Deviation, Log, Msg, Replica, Status, View};
 
 impl Replica {
     /// The sender is in a later view: the replica requests all entries after its own commit-number.
-    pub(super) fn fall_behind(&self, me: &mut ReplicaState, src: Id, view: View, out: &mut Out<Commands>) {
-        if !self.params.state_transfer {
+    pub(super) fn fall_behind(&mut self, src: Id, view: View, cx: &mut Cx) {
+        if !cx.params.state_transfer {
             return;
         }
-        if self.breaks(Deviation::StateTransferLiteral) {
-            me.record.log.truncate(me.record.commit);
-            self.enter(me, view, me.record.commit, out);
+        if cx.has(Deviation::StateTransferLiteral) {
+            self.record.log.truncate(self.record.commit);
+            self.enter(view, self.record.commit, cx);
         }
-        out.send(src, Msg::GetState { view, op: me.record.commit });
+        cx.send(src, Msg::GetState { view, op: self.record.commit });
     }
 
     /// Requests missing entries of the current view.
-    pub(super) fn ask_for_more(&self, me: &ReplicaState, src: Id, out: &mut Out<Commands>) {
-        if self.params.state_transfer {
-            out.send(src, Msg::GetState { view: me.view, op: me.op() });
+    pub(super) fn ask_for_more(&self, src: Id, cx: &mut Cx) {
+        if cx.params.state_transfer {
+            cx.send(src, Msg::GetState { view: self.view, op: self.op() });
         }
     }
 
     /// A replica responds if its status is normal in the requested view.
-    pub(super) fn get_state(&self, me: &ReplicaState, src: Id, view: View, op: usize, out: &mut Out<Commands>) {
-        if me.is_normal() && me.view == view && op <= me.op() {
-            let entries = me.record.log[op..].to_vec();
-            out.send(src, Msg::NewState { view, after: op, entries, commit: me.record.commit });
+    pub(super) fn get_state(&self, src: Id, view: View, op: usize, cx: &mut Cx) {
+        if self.is_normal() && self.view == view && op <= self.op() {
+            let entries = self.record.log[op..].to_vec();
+            cx.send(src, Msg::NewState { view, after: op, entries, commit: self.record.commit });
         }
     }
 
     /// Handles NewState. For a view in which the replica is not yet normal, it acts as StartView. For the current view,
     /// it may extend the log.
-    #[expect(clippy::too_many_arguments, reason = "the message has four fields")]
-    pub(super) fn new_state(
-        &self,
-        me: &mut ReplicaState,
-        src: Id,
-        view: View,
-        after: usize,
-        entries: &Log,
-        commit: usize,
-        out: &mut Out<Commands>,
-    ) {
-        let is_new = view > me.view || view == me.view && !me.is_normal();
-        let is_longer = view == me.view && me.is_normal() && after + entries.len() > me.op();
-        let is_recovering = matches!(me.status, Status::Recovering { .. });
-        let same = if is_new { me.record.commit } else { me.op() };
+    pub(super) fn new_state(&mut self, src: Id, view: View, after: usize, entries: &Log, commit: usize, cx: &mut Cx) {
+        let is_new = view > self.view || view == self.view && !self.is_normal();
+        let is_longer = view == self.view && self.is_normal() && after + entries.len() > self.op();
+        let is_recovering = matches!(self.status, Status::Recovering { .. });
+        let same = if is_new { self.record.commit } else { self.op() };
         if !(is_new || is_longer) || is_recovering || after > same {
             return;
         }
-        me.record.log.truncate(after);
-        me.record.log.extend_from_slice(entries);
-        self.enter(me, view, commit, out);
-        self.acknowledge(me, src, out);
+        self.record.log.truncate(after);
+        self.record.log.extend_from_slice(entries);
+        self.enter(view, commit, cx);
+        self.acknowledge(src, cx);
     }
 }
