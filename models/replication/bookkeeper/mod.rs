@@ -22,16 +22,16 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `member` | the messages, bookies, the writer and the reader |
+//! | `member` | bookies, the writer and the reader |
 //! | `properties` | the properties |
 
 mod member;
 mod properties;
 
+use quorate::Envelope;
 use quorate::model::Node;
-use quorate::{Envelope, Id};
 
-pub use member::{Bookie, Commands, Entry, Ledger, Member, Msg, Reader, Recovery, State, Stored, Writer};
+pub use member::{Entry, Ledger, Recovery, Stored};
 
 quorate::protocol! {
     /// BookKeeper's ledger recovery.
@@ -71,9 +71,46 @@ quorate::protocol! {
     require params.ack_quorum <= params.bookies,
         "`ack_quorum` is {}, but there are only {} bookies", params.ack_quorum, params.bookies;
 
-    role bookie: [Member; params.bookies] = Member::Bookie(Bookie { deviations });
-    role writer: Member = Member::Writer(Writer { params: params.clone() });
-    role reader: Member = Member::Reader(Reader { params: params.clone(), deviations });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Writer to bookie: store an entry.
+        Add {
+            /// The new entry.
+            entry: Entry,
+            /// The last entry that the writer has confirmed.
+            confirmed: Entry,
+        },
+        /// Reader to bookie: store this entry, even if fenced.
+        WriteBack(Entry),
+        /// From a bookie: this entry is on disk.
+        Added(Entry),
+        /// Reader to bookie: reject the writer from now on.
+        Fence,
+        /// From a bookie: it is fenced, and knows that this entry is confirmed.
+        Fenced(Entry),
+        /// Reader to bookie: a recovery read.
+        Read(Entry),
+        /// From a bookie: it has this entry.
+        Found(Entry),
+        /// From a bookie: it lacks this entry.
+        Missing(Entry),
+    }
+
+    /// A storage server.
+    type Bookie = Ledger;
+    /// The client that suspects the writer and recovers the ledger.
+    type Reader = Recovery;
+
+    role bookie: [Bookie; params.bookies] from Ledger::default();
+    /// The client that created the ledger. It does not write to it again after a restart.
+    role writer: Writer {
+        /// The bookies that have acknowledged each entry that it has sent.
+        acks: Vec<Ids>,
+    }
+    role reader: Reader from Recovery::Fencing(0, Ids::EMPTY);
+    storage Stored;
+    tagged;
     symmetric bookie;
     // A request may be lost with its connection, so a later one may arrive without it.
     network Unordered;
@@ -109,11 +146,10 @@ quorate::protocol! {
     }
 }
 
-impl Params {
-    fn bookie_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.bookies)
-    }
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Bookkeeper>;
 
+impl Params {
     /// The smallest number of bookies that includes a member of every ack quorum.
     fn coverage(&self) -> usize {
         self.bookies - self.ack_quorum + 1

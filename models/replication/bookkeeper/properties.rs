@@ -3,8 +3,7 @@
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
-use super::Bookkeeper;
-use super::member::{Entry, Member, Stored};
+use super::{Bookkeeper, Entry, Member, Stored};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<Bookkeeper>> {
