@@ -43,7 +43,7 @@ impl History for Announced {
 /// What is announced in a step.
 pub(super) fn announced(step: &Step<'_, Member>) -> Option<Fact> {
     match (&step.cause, step.after) {
-        (Cause::Timeout(Timer::Mine), Some(State::Node(node))) => Some(Fact::Found(node.chain.height())),
+        (Cause::Timeout(Timer::Mine), Some(State::Honest(node))) => Some(Fact::Found(node.chain.height())),
         (Cause::Timeout(Timer::Publish), Some(State::Attacker(me))) => Some(Fact::Published(me.secret.height())),
         _ => None,
     }

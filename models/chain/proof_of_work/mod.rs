@@ -1,5 +1,10 @@
 //! Proof of work: honest nodes extend the longest chain, and an attacker mines another one in secret.
 //!
+//! Can a confirmed block be undone?
+//!
+//! A node sees two blocks, and confirms the first. Meanwhile an attacker has mined three blocks on the genesis block,
+//! in secret. It publishes them. The node adopts the longer chain, which lacks the confirmed block.
+//!
 //! # Source
 //!
 //! S. Nakamoto, [*Bitcoin: A Peer-to-Peer Electronic Cash System*] (2008), sections 4, 5 and 11; J. Garay, A. Kiayias
@@ -44,14 +49,10 @@ mod ghost;
 mod node;
 mod properties;
 
-use quorate::Id;
 use quorate::model::{Assumption, Environment, Facts, Hints, Measure, Observable, Step};
-use serde::Serialize;
 
-pub use attacker::{Attacker, AttackerState};
 pub use chain::{Block, Chain};
 pub use ghost::{Announced, Fact};
-pub use node::{Node, NodeState};
 
 quorate::protocol! {
     /// Proof of work, longest chain.
@@ -98,14 +99,43 @@ quorate::protocol! {
         Withhold breaks chain_quality,
     }
 
-    role miner: [Member; params.miners] = protocol.node(index, params.blocks);
-    role observer: [Member; params.observers] = protocol.node(id.into(), 0);
-    role attacker: [Member; usize::from(params.attacker_blocks > 0)] = Member::Attacker(Attacker {
-        id,
-        peers: [miner, observer].concat(),
-        blocks: params.attacker_blocks,
-        forges: params.forges,
-    });
+    /// The announcement of a chain whose tip is new.
+    type Msg = Chain;
+
+    /// The timers of a node.
+    enum Timer {
+        /// It finds a block on its chain; the attacker, on its secret chain.
+        Mine,
+        /// The attacker finds a block on the chain of the others, in secret.
+        Fork,
+        /// The attacker finds a block on its secret chain that is not valid.
+        Forge,
+        /// The attacker publishes its secret chain.
+        Publish,
+    }
+
+    /// An honest node. An observer finds no blocks.
+    role miner: [Honest; params.miners] {
+        /// The chain that it works on.
+        chain: Chain,
+        /// How many blocks it will still find.
+        blocks_left: usize = if miner.contains(&id) { params.blocks } else { 0 },
+        /// The largest number of blocks that it dropped in one reorganisation.
+        deepest: usize,
+    }
+    role observer: [Honest; params.observers];
+    /// An attacker.
+    role attacker: [Attacker; usize::from(params.attacker_blocks > 0)] {
+        /// The longest chain of the others that it has heard of.
+        public: Chain,
+        /// The chain that it mines in secret; at first it forks off at the genesis block.
+        secret: Chain,
+        /// How many blocks it will still find.
+        blocks_left: usize = params.attacker_blocks,
+    }
+    // All state is on disk.
+    storage State;
+    asymmetric;
     history Announced;
     properties properties::all();
 
@@ -148,49 +178,14 @@ quorate::protocol! {
     }
 }
 
-/// The timers of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Timer {
-    /// It finds a block on its chain; the attacker, on its secret chain.
-    Mine,
-    /// The attacker finds a block on the chain of the others, in secret.
-    Fork,
-    /// The attacker finds a block on its secret chain that is not valid.
-    Forge,
-    /// The attacker publishes its secret chain.
-    Publish,
-}
-
-/// The commands that a role can issue. A message announces a chain whose tip is new. All state is on disk.
-pub type Commands = quorate::model::Commands<Chain, Timer, (), State>;
-
-quorate::roles! {
-    /// A member of the network.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It follows the protocol.
-        Node(Node),
-        /// The attacker.
-        Attacker(Attacker),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// The state of an honest node.
-        #[serde(untagged)]
-        Node(NodeState),
-        /// The state of the attacker.
-        #[serde(untagged)]
-        Attacker(AttackerState),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ProofOfWork>;
 
 impl State {
     /// The state of an honest node.
-    pub fn honest(&self) -> Option<&NodeState> {
+    pub fn honest(&self) -> Option<&Honest> {
         match self {
-            Self::Node(node) => Some(node),
+            Self::Honest(node) => Some(node),
             Self::Attacker(_) => None,
         }
     }
@@ -202,27 +197,23 @@ impl ProofOfWork {
         self.params.miners + self.params.observers
     }
 
-    fn everyone(&self) -> usize {
-        self.honest() + usize::from(self.params.attacker_blocks > 0)
-    }
-
     /// The confirmed prefix of a chain.
     fn confirmed(&self, chain: &Chain) -> Chain {
         let on_top = self.params.confirmations - 1;
-        let early = usize::from(self.deviations.has(Deviation::ConfirmEarly));
+        let early = usize::from(self.has(Deviation::ConfirmEarly));
         chain.up_to((chain.height() + early).saturating_sub(on_top))
     }
 
-    fn node(&self, ix: usize, blocks: usize) -> Member {
-        let peers = (0..self.everyone()).filter(|peer| *peer != ix).map(Id::from).collect();
-        Member::Node(Node { id: Id::from(ix), peers, blocks, deviations: self.deviations })
+    /// All nodes but this one.
+    fn others(&self, node: Id) -> Vec<Id> {
+        [self.miner, self.observer, self.attacker].concat().into_iter().filter(|other| *other != node).collect()
     }
 }
 
 fn all_observables() -> Vec<Observable<ProofOfWork>> {
     let deepest = |_: &ProofOfWork, world: &quorate::model::World<'_, ProofOfWork>| {
         let depths = world.nodes.iter().map(|node| match node.state {
-            Some(State::Node(node)) => node.deepest,
+            Some(State::Honest(node)) => node.deepest,
             Some(State::Attacker(_)) | None => 0,
         });
         depths.max().unwrap_or_default() as f64

@@ -4,10 +4,10 @@ use quorate::Id;
 use quorate::model::{Assumption, Condition, Node, Property};
 use quorate::system::Evidence;
 
-use super::{Announced, Block, Chain, Member, NodeState, ProofOfWork, State};
+use super::{Announced, Block, Chain, Honest, Member, ProofOfWork, State};
 
 /// An honest node that is up.
-fn up<'a>(node: &Node<'a, Member>) -> Option<&'a NodeState> {
+fn up<'a>(node: &Node<'a, Member>) -> Option<&'a Honest> {
     node.state.and_then(State::honest)
 }
 
