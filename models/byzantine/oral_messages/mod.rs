@@ -1,5 +1,10 @@
 //! The Byzantine generals: lieutenants obey one order of a commander, although some generals are traitors.
 //!
+//! How can loyal lieutenants obey the same order, if the commander may give each a different one?
+//!
+//! The commander tells two of three lieutenants to attack, and the third to retreat. Each relays what it heard to the
+//! others. All three then have the same three orders, and obey their majority: attack.
+//!
 //! **Source.** Leslie Lamport, Robert Shostak and Marshall Pease, [*The Byzantine Generals Problem*] (TOPLAS 4(3),
 //! 1982): section 3, algorithm OM(m), for oral messages; section 4, algorithm SM(m), for signed ones, with m = 1.
 //!
@@ -41,14 +46,11 @@
 mod general;
 mod properties;
 
-use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::Id;
 use quorate::model::{Cause, Environment, Gather, Hints, Step};
-use serde::Serialize;
 
-pub use general::{General, GeneralState};
+pub use general::{Commander, General};
 
 quorate::protocol! {
     /// Byzantine generals.
@@ -117,6 +119,12 @@ quorate::protocol! {
     /// The timer for resending messages.
     #[derive(Copy)]
     struct Resend;
+    /// The only timer.
+    type Timer = Resend;
+    /// What a traitor says. Its messages are choices of their receivers.
+    type Choice = Orders;
+    /// A traitor has no state, and takes no steps.
+    type Traitor = ();
 
     require params.traitors > 0 || !params.commander_lies, "`commander_lies` needs `traitors` to be at least 1";
     /// The number of lieutenants that are traitors.
@@ -125,9 +133,14 @@ quorate::protocol! {
         "{} traitors leave no loyal lieutenant among {}", params.traitors, params.generals;
     require params.rounds <= 1 || !params.signed, "`signed` needs `rounds` to be at most 1";
 
-    role commander: Member = if params.commander_lies { Member::Traitor } else { protocol.loyal(id) };
-    role lieutenant: [Member; params.generals - 1 - disloyal] = protocol.loyal(id);
-    role traitor: [Member; disloyal] = Member::Traitor;
+    role commander: Commander from protocol.first_commander();
+    role lieutenant: [General; params.generals - 1 - disloyal] from General::default();
+    role traitor: [Traitor; disloyal] from ();
+    /// The traitors. The model uses them to generate lies; the algorithm does not know them.
+    let traitors: BTreeSet<Id> = traitor.iter().copied().chain(params.commander_lies.then_some(commander)).gather();
+    // A loyal general saves its whole state: one that loses state counts as a traitor.
+    storage General;
+    asymmetric;
     // A message may come before its turn, and again.
     network Duplicating;
     properties properties::all();
@@ -145,13 +158,14 @@ quorate::protocol! {
             orders => "a traitor says {orders:?}",
         }
         lane {
-            State::Loyal(GeneralState { decided: Some(order), .. }) => "will {order}",
+            State::General(General { decided: Some(order), .. })
+                | State::Commander(Commander::Loyal(General { decided: Some(order), .. })) => "will {order}",
         }
     }
 
     impl {
         fn forgers(&self, receiver: Id, state: &State, _: &Orders) -> Vec<Id> {
-            Vec::from_iter(state.loyal().and_then(|me| self.general(receiver).next_speaker(me)))
+            Vec::from_iter(state.loyal().and_then(|me| self.next_speaker(receiver, me)))
         }
 
         fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
@@ -176,6 +190,9 @@ quorate::protocol! {
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<OralMessages>;
+
 impl fmt::Display for Order {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -185,37 +202,12 @@ impl fmt::Display for Order {
     }
 }
 
-/// The commands that a role can issue. A choice is what a traitor says. A loyal general saves its whole state: one
-/// that loses state counts as a traitor.
-pub type Commands = quorate::model::Commands<Msg, Resend, Orders, GeneralState>;
-
-quorate::roles! {
-    /// A general.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It follows the algorithm.
-        Loyal(General),
-        /// It lies. Its messages are modelled as choices of their receivers.
-        Traitor,
-    }
-
-    /// A general's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of a loyal general.
-        Loyal(GeneralState),
-        /// A traitor has no state.
-        Traitor,
-    }
-}
-
 impl State {
     /// The state of a loyal general.
-    pub fn loyal(&self) -> Option<&GeneralState> {
+    pub fn loyal(&self) -> Option<&General> {
         match self {
-            Self::Loyal(me) => Some(me),
-            Self::Traitor => None,
+            Self::Commander(Commander::Loyal(me)) | Self::General(me) => Some(me),
+            Self::Commander(Commander::Traitor) | Self::Traitor(()) => None,
         }
     }
 }
@@ -224,14 +216,13 @@ impl State {
 const COMMANDER: usize = 0;
 
 impl OralMessages {
-    fn loyal(&self, id: Id) -> Member {
-        Member::Loyal(self.general(id))
-    }
-
-    fn general(&self, id: Id) -> General {
-        let commander = self.params.commander_lies.then_some(self.commander);
-        let traitors = self.traitor.iter().copied().chain(commander).gather();
-        let generals = Id::vec_from(0..self.params.generals);
-        General { id, generals, traitors, sizes: self.params.clone(), deviations: self.deviations }
+    /// A loyal commander does what it orders.
+    fn first_commander(&self) -> Commander {
+        match self.params.commander_lies {
+            true => Commander::Traitor,
+            false => Commander::Loyal(General { decided: Some(Order::Attack), ..General::default() }),
+        }
     }
 }
+
+impl Role for Traitor {}
