@@ -1,6 +1,12 @@
 //! Reliable broadcast among processes some of which lie: either all correct processes deliver the same value, or none
 //! does.
 //!
+//! How can correct processes deliver the same value, if the sender may tell each a different one?
+//!
+//! Of four processes, the sender lies: it sends A to two, and B to the third. Each echoes what it got. Being ready
+//! takes three echoes, which B can never have. A process delivers when three are ready, so two correct ones are, and
+//! they make the third ready too.
+//!
 //! **Source.** Gabriel Bracha, [*Asynchronous Byzantine Agreement
 //! Protocols*](https://doi.org/10.1016/0890-5401(87)90054-X) (Information and Computation 75, 1987), figure 1. The
 //! steps are those of the figure, the lemmas those after it. The model has been compared with a transcription of the
@@ -39,14 +45,9 @@
 mod process;
 mod properties;
 
-use std::collections::BTreeSet;
-
-use quorate::Id;
 use quorate::model::{Environment, Gather, Hints};
-use serde::Serialize;
 
 pub use super::value::Value;
-pub use process::{Process, ProcessState};
 
 quorate::protocol! {
     /// Bracha's reliable broadcast.
@@ -93,15 +94,67 @@ quorate::protocol! {
         "{} liars leave no correct process among {}", params.liars, params.processes;
     require params.liars > 0 || !params.sender_lies, "`sender_lies` needs `liars` to be at least 1";
 
-    role process: [Member; params.processes - params.liars] = Member::Correct(Process {
-        id,
-        sender: if params.sender_lies { liar[liar.len() - 1] } else { process[0] },
-        peers: [&peers, liar].concat(),
-        lies: Value::ALL.into_iter().flat_map(|value| protocol.lies_about(value)).gather(),
-        sizes: params.clone(),
-        deviations,
-    });
-    role liar: [Member; params.liars] = Member::Liar;
+    /// The kind of a message.
+    #[serde(rename_all = "kebab-case")]
+    enum Kind {
+        /// The sender broadcasts it.
+        Initial,
+        /// It was broadcast, as far as a process knows.
+        Echo,
+        /// Enough others know it too.
+        Ready,
+    }
+
+    /// A message: its kind and its value.
+    #[derive(Copy)]
+    struct Msg {
+        /// Initial, echo or ready.
+        kind: Kind,
+        /// The value.
+        value: Value,
+    }
+
+    /// The next message from the faulty processes to a correct one.
+    #[derive(Copy)]
+    struct Lie {
+        /// The message.
+        said: Msg,
+        /// How many of them send it.
+        voices: usize,
+    }
+
+    /// A lie is a choice of its receiver.
+    type Choice = Lie;
+    /// A liar has no state, and takes no steps.
+    type Liar = ();
+
+    /// A correct process.
+    role process: [Process; params.processes - params.liars] {
+        /// What it has echoed.
+        ///
+        /// Invariant: at most one value.
+        echoed: BTreeSet<Value>,
+        /// What it is ready for.
+        ///
+        /// Invariant: at most one value.
+        ready: BTreeSet<Value>,
+        /// What it has delivered.
+        ///
+        /// Invariant: once set, it stays.
+        delivered: Option<Value>,
+        /// The echoes received, including its own, while they are needed.
+        echoes: BTreeSet<(Value, Id)>,
+        /// The ready messages received, including its own, while they are needed.
+        readies: BTreeSet<(Value, Id)>,
+    }
+    role liar: [Liar; params.liars] from ();
+    /// The sender of the broadcast.
+    let source: Id = if params.sender_lies { liar[liar.len() - 1] } else { process[0] };
+    /// The messages that liars may send to a correct process.
+    let lies: BTreeSet<Lie> = Value::ALL.into_iter().flat_map(|value| params.lies_about(value)).gather();
+    // A correct process saves its whole state: one that loses state counts as faulty.
+    storage Process;
+    asymmetric;
     // A message may arrive late or more than once.
     network Duplicating;
     properties properties::all();
@@ -132,75 +185,34 @@ quorate::protocol! {
     }
 }
 
-/// The kind of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Kind {
-    /// The sender broadcasts it.
-    Initial,
-    /// It was broadcast, as far as a process knows.
-    Echo,
-    /// Enough others know it too.
-    Ready,
-}
-
-/// A message: its kind and its value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Msg {
-    /// Initial, echo or ready.
-    pub kind: Kind,
-    /// The value.
-    pub value: Value,
-}
-
-/// The next message from the faulty processes to a correct one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Lie {
-    /// The message.
-    pub said: Msg,
-    /// How many of them send it.
-    pub voices: usize,
-}
-
-/// The commands that a role can issue. A correct process saves its whole state: one that loses state counts as faulty.
-pub type Commands = quorate::model::Commands<Msg, (), Lie, ProcessState>;
-
-quorate::roles! {
-    /// A process.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It follows the protocol.
-        Correct(Process),
-        /// It lies. Its messages are modelled as random choices of their receivers.
-        Liar,
-    }
-
-    /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of a correct process.
-        Correct(ProcessState),
-        /// A liar has no state.
-        Liar,
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Bracha>;
 
 impl State {
     /// The state of a correct process.
-    pub fn correct(&self) -> Option<&ProcessState> {
+    pub fn correct(&self) -> Option<&Process> {
         match self {
-            Self::Correct(me) => Some(me),
-            Self::Liar => None,
+            Self::Process(me) => Some(me),
+            Self::Liar(()) => None,
         }
     }
 }
 
+impl Role for Liar {}
+
 impl Bracha {
+    /// All processes but this one, including the liars.
+    fn others(&self, process: Id) -> Vec<Id> {
+        self.process.iter().chain(self.liar).copied().filter(|other| *other != process).collect()
+    }
+}
+
+impl Sizes {
+    /// What the liars can say about a value.
     fn lies_about(&self, value: Value) -> BTreeSet<Lie> {
         let initial = Lie { said: Msg { kind: Kind::Initial, value }, voices: 1 };
-        let others = (1..=self.params.liars)
+        let others = (1..=self.liars)
             .flat_map(|voices| [Kind::Echo, Kind::Ready].map(|kind| Lie { said: Msg { kind, value }, voices }));
-        others.chain(self.params.sender_lies.then_some(initial)).gather()
+        others.chain(self.sender_lies.then_some(initial)).gather()
     }
 }

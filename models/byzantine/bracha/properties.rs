@@ -4,7 +4,7 @@ use quorate::Id;
 use quorate::model::{Node, Property};
 use quorate::system::{Evidence, FairClass, Fairness, Level};
 
-use super::{Bracha, Member, ProcessState, Value};
+use super::{Bracha, Member, Process, Value};
 
 /// Messages of correct processes arrive. Liars may stay silent.
 const HONEST: Fairness = Fairness::all(Level::Weak).with(FairClass::Choices, Level::Nothing);
@@ -39,7 +39,7 @@ pub(super) fn all() -> Vec<Property<Bracha>> {
 /// A reading of each correct process; `None` for liars.
 type Reading<T> = Option<(Id, Option<T>)>;
 
-fn read<T>(node: &Node<'_, Member>, of: impl Fn(&ProcessState) -> Option<T>) -> Reading<T> {
+fn read<T>(node: &Node<'_, Member>, of: impl Fn(&Process) -> Option<T>) -> Reading<T> {
     Some((node.id, of(node.state?.correct()?)))
 }
 
@@ -84,7 +84,7 @@ fn all_delivered(_: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidence> {
     without(delivered).is_none().then(|| Evidence::new("all correct processes have delivered"))
 }
 
-fn another_than_echoed(me: &ProcessState) -> Option<(Value, Value)> {
+fn another_than_echoed(me: &Process) -> Option<(Value, Value)> {
     Some((*me.echoed.first()?, me.delivered?)).filter(|(echoed, delivered)| echoed != delivered)
 }
 
