@@ -1,4 +1,4 @@
-//! Tags, and the messages.
+//! Tags and tagged values.
 
 use quorate::{Id, Rename};
 use serde::Serialize;
@@ -22,36 +22,3 @@ pub struct Tagged {
     /// The value.
     pub value: Value,
 }
-
-/// A message. Its number says to which operation of the client it belongs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
-pub enum Msg {
-    /// To the servers: report your value.
-    Query {
-        /// The number of the operation.
-        number: usize,
-    },
-    /// To the client: the value of this server.
-    Report {
-        /// The number of the operation.
-        number: usize,
-        /// The value with its tag.
-        has: Tagged,
-    },
-    /// To the servers: store this value.
-    Store {
-        /// The number of the operation.
-        number: usize,
-        /// The value with its tag.
-        tagged: Tagged,
-    },
-    /// To the client: the server has this value, or a newer one.
-    Stored {
-        /// The number of the operation.
-        number: usize,
-    },
-}
-
-/// A client begins its next operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
-pub struct Invoke;

@@ -1,5 +1,10 @@
 //! The register of Attiya, Bar-Noy and Dolev: clients read and write at majorities of servers, without a leader.
 //!
+//! How can a register be linearizable without a leader, although any minority of its servers may be down?
+//!
+//! A write has reached one of three servers. A reader asks two, finds the new value at that one, and stores it at two
+//! servers before it returns. So a later reader finds the value too, whichever two servers it asks.
+//!
 //! **Source.** Hagit Attiya, Amotz Bar-Noy and Danny Dolev, [*Sharing Memory Robustly in Message-Passing
 //! Systems*](https://doi.org/10.1145/200836.200869) (JACM 1995), for one writer; Nancy Lynch and Alexander Shvartsman,
 //! *Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts* (FTCS 1997), for several: a writer
@@ -19,29 +24,24 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | tags and messages |
+//! | `message` | tags and tagged values |
 //! | `stored` | what survives a crash |
 //! | `client` | the two phases of an operation |
 //! | `server` | a server |
-//! | `member` | servers and clients as one actor |
-//! | `properties` | what the observer records, and the properties |
+//! | `properties` | the properties |
 
 mod client;
-mod member;
 mod message;
 mod properties;
 mod server;
 mod stored;
 
-use quorate::model::{CallFact, Environment, Facts, Hints, Node, Operations, Step};
-use quorate::{Envelope, Id};
+use quorate::Envelope;
+use quorate::model::{Environment, Hints, Node, Operations};
 
 use super::register::{Operation, Value};
-pub use client::Client;
-pub use member::{Member, State};
-pub use message::{Invoke, Msg, Tag, Tagged};
-pub use server::Server;
-pub use stored::{ClientState, Commands, Phase, Stored};
+pub use message::{Tag, Tagged};
+pub use stored::{Phase, Stored};
 
 quorate::protocol! {
     /// The register of Attiya, Bar-Noy and Dolev.
@@ -92,9 +92,55 @@ quorate::protocol! {
     require params.writers + params.readers > 0,
         "`writers` and `readers` are both 0: there must be at least one client";
 
-    role server: [Member; params.servers] = Member::Server(Server { deviations });
-    role writer: [Member; params.writers] = Member::Client(protocol.client(id));
-    role reader: [Member; params.readers] = Member::Client(protocol.client(id));
+    /// A message. Its number says to which operation of the client it belongs.
+    #[derive(Copy)]
+    enum Msg {
+        /// To the servers: report your value.
+        Query {
+            /// The number of the operation.
+            number: usize,
+        },
+        /// To the client: the value of this server.
+        Report {
+            /// The number of the operation.
+            number: usize,
+            /// The value with its tag.
+            has: Tagged,
+        },
+        /// To the servers: store this value.
+        Store {
+            /// The number of the operation.
+            number: usize,
+            /// The value with its tag.
+            tagged: Tagged,
+        },
+        /// To the client: the server has this value, or a newer one.
+        Stored {
+            /// The number of the operation.
+            number: usize,
+        },
+    }
+
+    /// A client begins its next operation.
+    #[derive(Copy)]
+    struct Invoke;
+
+    /// The only timer.
+    type Timer = Invoke;
+    /// A server: its value.
+    type Server = Tagged;
+
+    role server: [Server; params.servers] from Tagged::default();
+    /// A client, which has one operation open at a time.
+    role writer: [Client; params.writers] {
+        /// The number of its open or its next operation, from 1.
+        number: usize = 1,
+        /// The phase of that operation.
+        phase: Phase = Phase::Idle,
+    }
+    role reader: [Client; params.readers];
+    storage Stored;
+    tagged;
     // Servers are interchangeable, and so are readers. Writers are not: tags are compared by writer.
     symmetric server, reader;
     history Operations<Operation, Value>;
@@ -118,10 +164,6 @@ quorate::protocol! {
     }
 
     impl {
-        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Operation, Value>>) {
-            properties::observe(&self.client(step.node), step, facts);
-        }
-
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
             let may_lose_majority = environment.may_lose_nodes(params.servers.div_ceil(2));
             Hints::default().conditional(may_lose_majority, &["answered"], "a majority is up")
@@ -133,18 +175,17 @@ quorate::protocol! {
     }
 }
 
-impl Abd {
-    fn client(&self, id: Id) -> Client {
-        Client { id, servers: self.server.to_vec(), params: self.params.clone(), deviations: self.deviations }
-    }
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Abd>;
 
+impl Abd {
     /// An answer to an earlier operation of the client, or to an earlier phase of this one.
     fn is_late(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
         let me = match (node.state, node.storage) {
             (Some(State::Client(me)), _) | (None, Some(Stored::Client(me))) => me,
             _ => return false,
         };
-        if self.deviations.has(Deviation::ClientForgets) {
+        if self.has(Deviation::ClientForgets) {
             return false;
         }
         match message.msg {
@@ -153,6 +194,16 @@ impl Abd {
             }
             Msg::Stored { number } => number < me.number,
             Msg::Query { .. } | Msg::Store { .. } => false,
+        }
+    }
+}
+
+impl State {
+    /// The state of a client.
+    pub fn client(&self) -> Option<&Client> {
+        match self {
+            Self::Client(me) => Some(me),
+            Self::Server(_) => None,
         }
     }
 }

@@ -1,28 +1,11 @@
-//! What the observer records of the clients, and the properties.
+//! The properties.
 
-use quorate::model::{CallFact, Cause, Facts, Node, Operations, Property, Step};
+use quorate::Id;
+use quorate::model::{Node, Operations, Property};
 use quorate::system::Evidence;
-use quorate::{Id, Out};
 
-use super::Abd;
-use super::client::Client;
-use super::member::{Member, State};
-use super::message::Tagged;
-use super::stored::Phase;
+use super::{Abd, Member, Phase, State, Tagged};
 use crate::replication::register::{Operation, Register, Value};
-
-/// A client begins an operation when its timer fires, and it returns with the last answer that it waits for.
-pub(super) fn observe(client: &Client, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Operation, Value>>) {
-    let Some(before) = step.before.and_then(State::client) else { return };
-    match &step.cause {
-        Cause::Timeout(_) => facts.push(CallFact::Invoked(step.node, client.operation(before.number))),
-        Cause::Deliver { src, msg } => {
-            let taken = client.receive(before, *src, msg, &mut Out::new());
-            facts.extend(taken.and_then(|(_, value)| value).map(|value| CallFact::Returned(step.node, value)));
-        }
-        Cause::Start | Cause::Choose(_) | Cause::Crash | Cause::Restart => {}
-    }
-}
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<Abd>> {

@@ -1,45 +1,27 @@
 //! A server: it keeps the value with the highest tag.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
-
-use super::Deviation;
-use super::message::{Msg, Tagged};
-use super::stored::{Commands, Stored};
-
-/// A server.
-#[derive(Clone, Debug)]
-pub struct Server {
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-impl Server {
-    /// A value that a majority has stored must survive crashes.
-    fn save(&self, me: Tagged, out: &mut Out<Commands>) {
-        if !self.deviations.has(Deviation::Forget) {
-            out.save(Stored::Server(me));
-        }
-    }
-}
+use super::{Cx, Deviation, Msg, Role, Server, Stored};
 
 impl Role for Server {
-    type Commands = Commands;
-    type State = Tagged;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, _: &mut Out<Commands>) -> Tagged {
-        if let Some(Stored::Server(tagged)) = saved { *tagged } else { Tagged::default() }
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Server(tagged)) = cx.saved() {
+            *self = *tagged;
+        }
     }
 
     /// Section 3: a server reports its value, and replaces it by a newer one.
-    fn on_msg(&self, _: Id, me: &mut Tagged, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Query { number } => out.send(src, Msg::Report { number, has: *me }),
+            Msg::Query { number } => cx.reply(Msg::Report { number, has: *self }),
             Msg::Store { number, tagged } => {
-                if tagged.tag > me.tag || self.deviations.has(Deviation::TakeOlder) {
-                    *me = tagged;
-                    self.save(*me, out);
+                if tagged.tag > self.tag || cx.has(Deviation::TakeOlder) {
+                    *self = tagged;
+                    // A value that a majority has stored must survive crashes.
+                    if !cx.has(Deviation::Forget) {
+                        cx.save(Stored::Server(*self));
+                    }
                 }
-                out.send(src, Msg::Stored { number });
+                cx.reply(Msg::Stored { number });
             }
             Msg::Report { .. } | Msg::Stored { .. } => {}
         }

@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 use quorate::{Id, Rename};
 use serde::Serialize;
 
-use super::message::{Invoke, Msg, Tagged};
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Invoke, (), Stored>;
+use super::{Client, Tagged};
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
@@ -17,16 +14,7 @@ pub enum Stored {
     /// The state of a server: its value.
     Server(Tagged),
     /// The state of a client: its operation, and the phase in which that is.
-    Client(ClientState),
-}
-
-/// A client's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub struct ClientState {
-    /// The number of its open or its next operation, from 1.
-    pub number: usize,
-    /// The phase of that operation.
-    pub phase: Phase,
+    Client(Client),
 }
 
 /// The phase of an operation.
@@ -52,7 +40,7 @@ pub enum Phase {
     Done,
 }
 
-impl ClientState {
+impl Client {
     /// What the client saves when a phase begins: the phase without the answers.
     pub(super) fn saved(&self) -> Self {
         let phase = match &self.phase {
