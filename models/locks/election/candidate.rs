@@ -1,13 +1,9 @@
 //! A candidate: it watches the record, takes it over, and renews it.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Commands, Connection, Msg, Record, Reply, Request, Stored, Timer};
-use super::{Deviation, Params};
-use crate::stores::ticks;
+use super::{Connection, Cx, Deviation, Msg, Record, Reply, Request, Role, Stored, Timer};
+use crate::locks::clock::ticks;
 
 /// The phase of a candidate. A process that stops leading exits, as Kubernetes controllers do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -28,7 +24,7 @@ pub enum Phase {
 
 /// The state of a candidate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct CandidateState {
+pub struct Candidate {
     /// The current phase.
     pub phase: Phase,
     /// The record that it last read or wrote.
@@ -41,153 +37,155 @@ pub struct CandidateState {
     pub pending: Option<Request>,
 }
 
-impl CandidateState {
+impl Candidate {
     pub(super) fn is_leader(&self) -> bool {
         matches!(self.phase, Phase::Leader { .. })
     }
 
-    fn exit(&mut self, phase: Phase, out: &mut Out<Commands>) {
+    fn exit(&mut self, phase: Phase, cx: &mut Cx) {
         *self = Self { phase, ..Self::default() };
         for timer in [Timer::Retry, Timer::NoReply, Timer::LeaseExpires, Timer::Deadline] {
-            out.cancel_timer(timer);
-        }
-    }
-}
-
-/// A candidate.
-#[derive(Clone, Debug)]
-pub struct Candidate {
-    pub(super) id: Id,
-    pub(super) store: Id,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-impl Candidate {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    fn call(&self, me: &mut CandidateState, request: Request, out: &mut Out<Commands>) {
-        me.pending = Some(request);
-        out.send(self.store, Msg::Request(me.connection, request));
-        out.set_timer(Timer::NoReply, ticks(self.params.timeout as u8));
-    }
-
-    fn sleep(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        me.pending = None;
-        out.cancel_timer(Timer::NoReply);
-        out.set_timer(Timer::Retry, ticks(self.params.retry as u8));
-    }
-
-    fn attempt(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        match me.phase {
-            Phase::Standby => self.call(me, Request::Get, out),
-            Phase::Leader { renewals } if renewals < self.params.renewals => self.write(me, out),
-            Phase::Leader { .. } => self.shut_down(me, out),
-            Phase::Deposed | Phase::Stopped => {}
-        }
-    }
-
-    fn write(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        let record = Record { holder: Some(self.id), duration: self.params.lease as u8, ..me.observed };
-        self.call(me, Request::Update(record), out);
-    }
-
-    fn shut_down(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        if self.params.release {
-            out.send(self.store, Msg::Request(me.connection, Request::Update(Record { holder: None, ..me.observed })));
-        }
-        if !self.breaks(Deviation::ReleaseFirst) {
-            me.exit(Phase::Stopped, out);
-        }
-    }
-
-    /// Counts a lease from when it first sees a version, which is never earlier than the write.
-    fn observe(&self, me: &mut CandidateState, record: Record, out: &mut Out<Commands>) {
-        let is_renewed = record.version != me.observed.version && !self.breaks(Deviation::IgnoreRenewals);
-        if is_renewed || record.holder != me.observed.holder || self.breaks(Deviation::RestartOnRead) {
-            let duration = if self.breaks(Deviation::OwnDuration) { self.params.lease as u8 } else { record.duration };
-            me.expired = false;
-            out.set_timer(Timer::LeaseExpires, ticks(duration));
-        }
-        me.observed = record;
-    }
-
-    fn on_found(&self, me: &mut CandidateState, record: Record, out: &mut Out<Commands>) {
-        self.observe(me, record, out);
-        if me.expired || record.holder.is_none_or(|holder| holder == self.id) {
-            self.write(me, out);
-        } else if me.is_leader() {
-            me.exit(Phase::Deposed, out);
-        } else {
-            self.sleep(me, out);
-        }
-    }
-
-    fn on_updated(&self, me: &mut CandidateState, record: Record, out: &mut Out<Commands>) {
-        let renewals = if let Phase::Leader { renewals } = me.phase { renewals + 1 } else { 0 };
-        *me = CandidateState { phase: Phase::Leader { renewals }, observed: record, expired: false, ..*me };
-        out.cancel_timer(Timer::LeaseExpires);
-        if !self.breaks(Deviation::NoDeadline) {
-            // client-go starts the deadline with the next attempt.
-            out.set_timer(Timer::Deadline, ticks((self.params.retry + self.params.deadline) as u8));
-        }
-        self.sleep(me, out);
-    }
-
-    fn on_conflict(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        if !me.is_leader() {
-            self.sleep(me, out);
-        } else if self.breaks(Deviation::ConflictIsLoss) {
-            me.exit(Phase::Deposed, out);
-        } else {
-            self.call(me, Request::Get, out);
-        }
-    }
-
-    /// Reconnects. A leader without reconnections left continues until its deadline.
-    fn on_no_reply(&self, me: &mut CandidateState, out: &mut Out<Commands>) {
-        me.pending = None;
-        if me.connection.timeouts < self.params.reconnects {
-            me.connection.timeouts += 1;
-            self.attempt(me, out);
-        } else if !me.is_leader() {
-            me.exit(Phase::Stopped, out);
+            cx.cancel_timer(timer);
         }
     }
 }
 
 impl Role for Candidate {
-    type Commands = Commands;
-    type State = CandidateState;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> CandidateState {
-        let restarts = if let Some(Stored::Restarts(restarts)) = saved { restarts + 1 } else { 0 };
-        out.save(Stored::Restarts(restarts));
-        out.set_timer(Timer::Retry, model_timeout());
-        CandidateState { connection: Connection { restarts, timeouts: 0 }, ..CandidateState::default() }
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Restarts(restarts)) = cx.saved() {
+            self.connection.restarts = restarts + 1;
+        }
+        cx.save(Stored::Restarts(self.connection.restarts));
+        cx.set_timer(Timer::Retry);
     }
 
-    fn on_msg(&self, _: Id, me: &mut CandidateState, _: Id, msg: Msg, out: &mut Out<Commands>) {
-        let (Msg::Reply(connection, reply), Some(request)) = (msg, me.pending) else { return };
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let (Msg::Reply(connection, reply), Some(request)) = (msg, self.pending) else { return };
         match (request, reply) {
-            _ if connection != me.connection => {}
-            (Request::Get, Reply::Found(record)) => self.on_found(me, record, out),
+            _ if connection != self.connection => {}
+            (Request::Get, Reply::Found(record)) => self.on_found(record, cx),
             (Request::Update(sent), Reply::Updated(record)) if record.version > sent.version => {
-                self.on_updated(me, record, out);
+                self.on_updated(record, cx);
             }
-            (Request::Update(_), Reply::Conflict) => self.on_conflict(me, out),
+            (Request::Update(_), Reply::Conflict) => self.on_conflict(cx),
             _ => {}
         }
     }
 
-    fn on_timeout(&self, _: Id, me: &mut CandidateState, timer: &Timer, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
-            Timer::Retry => self.attempt(me, out),
-            Timer::NoReply => self.on_no_reply(me, out),
-            Timer::LeaseExpires => me.expired = true,
-            Timer::Deadline => me.exit(Phase::Stopped, out),
+            Timer::Retry => self.attempt(cx),
+            Timer::NoReply => self.on_no_reply(cx),
+            Timer::LeaseExpires => self.expired = true,
+            Timer::Deadline => self.exit(Phase::Stopped, cx),
         }
     }
+}
+
+impl Candidate {
+    fn call(&mut self, request: Request, cx: &mut Cx) {
+        self.pending = Some(request);
+        cx.send(cx.store, Msg::Request(self.connection, request));
+        cx.set_timer_ms(Timer::NoReply, ticks(cx.params.timeout));
+    }
+
+    fn sleep(&mut self, cx: &mut Cx) {
+        self.pending = None;
+        cx.cancel_timer(Timer::NoReply);
+        cx.set_timer_ms(Timer::Retry, ticks(cx.params.retry));
+    }
+
+    /// Rules 1 and 3: a standby reads the record, and a leader renews it.
+    fn attempt(&mut self, cx: &mut Cx) {
+        match self.phase {
+            Phase::Standby => self.call(Request::Get, cx),
+            Phase::Leader { renewals } if renewals < cx.params.renewals => self.write(cx),
+            Phase::Leader { .. } => self.shut_down(cx),
+            Phase::Deposed | Phase::Stopped => {}
+        }
+    }
+
+    /// Writes its own name into the record, with the version that it knows.
+    fn write(&mut self, cx: &mut Cx) {
+        let record = Record { holder: Some(cx.id()), duration: own_lease(cx), ..self.observed };
+        self.call(Request::Update(record), cx);
+    }
+
+    /// Stops leading, and with `release` frees the record.
+    fn shut_down(&mut self, cx: &mut Cx) {
+        if cx.params.release {
+            cx.send(cx.store, Msg::Request(self.connection, Request::Update(Record { holder: None, ..self.observed })));
+        }
+        if !cx.has(Deviation::ReleaseFirst) {
+            self.exit(Phase::Stopped, cx);
+        }
+    }
+
+    /// Rule 1: it counts a lease from when it first sees a version, which is never earlier than the write.
+    fn observe(&mut self, record: Record, cx: &mut Cx) {
+        let is_renewed = record.version != self.observed.version && !cx.has(Deviation::IgnoreRenewals);
+        if is_renewed || record.holder != self.observed.holder || cx.has(Deviation::RestartOnRead) {
+            let duration = if cx.has(Deviation::OwnDuration) { own_lease(cx) } else { record.duration };
+            self.expired = false;
+            match duration {
+                // The first record has no duration.
+                0 => cx.set_timer(Timer::LeaseExpires),
+                _ => cx.set_timer_ms(Timer::LeaseExpires, ticks(duration.into())),
+            }
+        }
+        self.observed = record;
+    }
+
+    /// Rule 2: it writes if the record is free, is its own, or has expired.
+    fn on_found(&mut self, record: Record, cx: &mut Cx) {
+        self.observe(record, cx);
+        if self.expired || record.holder.is_none_or(|holder| holder == cx.id()) {
+            self.write(cx);
+        } else if self.is_leader() {
+            self.exit(Phase::Deposed, cx);
+        } else {
+            self.sleep(cx);
+        }
+    }
+
+    /// Rule 4: a successful write makes it the leader until the next deadline.
+    fn on_updated(&mut self, record: Record, cx: &mut Cx) {
+        let renewals = if let Phase::Leader { renewals } = self.phase { renewals + 1 } else { 0 };
+        self.phase = Phase::Leader { renewals };
+        self.observed = record;
+        self.expired = false;
+        cx.cancel_timer(Timer::LeaseExpires);
+        if !cx.has(Deviation::NoDeadline) {
+            // client-go starts the deadline with the next attempt.
+            cx.set_timer_ms(Timer::Deadline, ticks(cx.params.retry + cx.params.deadline + cx.extra_ticks(cx.id())));
+        }
+        self.sleep(cx);
+    }
+
+    /// Rule 3: a leader reads the record, because the conflict can come from its own write.
+    fn on_conflict(&mut self, cx: &mut Cx) {
+        if !self.is_leader() {
+            self.sleep(cx);
+        } else if cx.has(Deviation::ConflictIsLoss) {
+            self.exit(Phase::Deposed, cx);
+        } else {
+            self.call(Request::Get, cx);
+        }
+    }
+
+    /// Reconnects. A leader without reconnections left continues until its deadline.
+    fn on_no_reply(&mut self, cx: &mut Cx) {
+        self.pending = None;
+        if self.connection.timeouts < cx.params.reconnects {
+            self.connection.timeouts += 1;
+            self.attempt(cx);
+        } else if !self.is_leader() {
+            self.exit(Phase::Stopped, cx);
+        }
+    }
+}
+
+/// The lease duration with which this candidate is configured.
+fn own_lease(cx: &Cx) -> u8 {
+    (cx.params.lease + cx.extra_ticks(cx.id())) as u8
 }

@@ -29,18 +29,12 @@
 //! [`leaderelection`]: https://pkg.go.dev/k8s.io/client-go/tools/leaderelection
 
 mod candidate;
-mod member;
-mod message;
 mod properties;
 mod store;
 
-use quorate::Id;
 use quorate::model::{Environment, Hints};
 
-pub use candidate::{Candidate, CandidateState, Phase};
-pub use member::{Member, State};
-pub use message::{Connection, Msg, Record, Reply, Request, Stored, Timer};
-pub use store::Store;
+pub use candidate::{Candidate, Phase};
 
 quorate::protocol! {
     /// Leader election by a lease record (Kubernetes).
@@ -95,8 +89,84 @@ quorate::protocol! {
     require params.deadline < params.lease,
         "`deadline` is {}, but must be less than `lease`, which is {}", params.deadline, params.lease;
 
-    role candidate: [Member; params.candidates] = protocol.candidate(index);
-    role store: Member = Member::Store(Store { deviations });
+    /// The lease record.
+    #[derive(Copy, Default)]
+    struct Record {
+        /// The holder; `None` if the lease is free.
+        pub holder: Option<Id>,
+        /// The holder's lease duration in ticks.
+        pub duration: u8,
+        /// The number of writes so far (`resourceVersion`).
+        pub version: usize,
+    }
+
+    /// A candidate's connection. It carries one request at a time, and a timeout or a crash closes it.
+    #[derive(Copy, Default)]
+    struct Connection {
+        /// How often the candidate has restarted.
+        pub restarts: usize,
+        /// How many requests have timed out since then.
+        pub timeouts: usize,
+    }
+
+    /// A request to the store.
+    #[derive(Copy)]
+    enum Request {
+        /// Reads the record.
+        Get,
+        /// Replaces the record if it still has the given version.
+        Update(Record),
+    }
+
+    /// A reply of the store.
+    #[derive(Copy)]
+    enum Reply {
+        /// The current record.
+        Found(Record),
+        /// The written record, with its new version.
+        Updated(Record),
+        /// The record has another version.
+        Conflict,
+    }
+
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// To the store.
+        Request(Connection, Request),
+        /// To a candidate.
+        Reply(Connection, Reply),
+    }
+
+    /// The timers of a candidate.
+    enum Timer {
+        /// The next attempt is due.
+        Retry,
+        /// A request times out.
+        NoReply,
+        /// The record has been unchanged for a whole lease.
+        LeaseExpires,
+        /// The leader has not renewed in time.
+        Deadline,
+    }
+
+    /// The state that survives a crash.
+    #[derive(Copy)]
+    enum Stored {
+        /// How often a candidate has restarted. It keeps the model's connection ids unique.
+        Restarts(usize),
+        /// The store's record.
+        Record(Record),
+    }
+
+    /// The API server. It has no clock, and never expires the record.
+    type Store = Record;
+
+    role candidate: [Candidate; params.candidates] from Candidate::default();
+    role store: Store from Record::default();
+    storage Stored;
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -134,12 +204,20 @@ quorate::protocol! {
 }
 
 impl LeaseElection {
-    fn candidate(&self, ix: usize) -> Member {
-        let Self { mut params, deviations, store, .. } = self.clone();
-        if ix == 0 {
-            params.lease += params.longer;
-            params.deadline += params.longer;
-        }
-        Member::Candidate(Candidate { id: Id::from(ix), store, params, deviations })
+    /// By how many ticks the lease and the deadline of this candidate exceed the parameters.
+    fn extra_ticks(&self, candidate: Id) -> usize {
+        if candidate == self.candidate[0] { self.params.longer } else { 0 }
     }
 }
+
+impl std::fmt::Display for Record {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.holder {
+            Some(holder) => write!(f, "holder {holder:?}, version {}", self.version),
+            None => write!(f, "no holder, version {}", self.version),
+        }
+    }
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<LeaseElection>;

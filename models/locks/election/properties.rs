@@ -4,15 +4,13 @@ use quorate::Id;
 use quorate::model::{Node, Property, PropertyBuilder};
 use quorate::system::Evidence;
 
-use super::LeaseElection;
-use super::candidate::{CandidateState, Phase};
-use super::member::{Member, State};
+use super::{Candidate, LeaseElection, Member, Phase, State};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<LeaseElection>> {
     vec![
         Property::always("one-leader", "At most one candidate acts as the leader").by_nodes(
-            |_, node| candidate(node, CandidateState::is_leader),
+            |_, node| candidate(node, Candidate::is_leader),
             |_, nodes| {
                 let mut leaders = nodes.iter().flatten();
                 Some(Evidence::new(format!("{:?} and {:?} both act as the leader", leaders.next()?, leaders.next()?)))
@@ -48,7 +46,7 @@ pub(super) fn all() -> Vec<Property<LeaseElection>> {
 /// A property whose evidence is the first candidate that passes `test`.
 fn by_candidate(
     property: PropertyBuilder<LeaseElection>,
-    test: fn(&CandidateState) -> bool,
+    test: fn(&Candidate) -> bool,
     text: &'static str,
 ) -> Property<LeaseElection> {
     property.by_nodes(
@@ -57,7 +55,7 @@ fn by_candidate(
     )
 }
 
-fn candidate(node: &Node<'_, Member>, test: fn(&CandidateState) -> bool) -> Option<Id> {
+fn candidate(node: &Node<'_, Member>, test: fn(&Candidate) -> bool) -> Option<Id> {
     matches!(node.state, Some(State::Candidate(me)) if test(me)).then_some(node.id)
 }
 

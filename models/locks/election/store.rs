@@ -1,36 +1,26 @@
 //! The store: one durable record with compare-and-set.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
-
-use super::Deviation;
-use super::message::{Commands, Msg, Record, Reply, Request, Stored};
-
-/// The API server. It has no clock, and never expires the record.
-#[derive(Clone, Debug)]
-pub struct Store {
-    pub(super) deviations: Deviations<Deviation>,
-}
+use super::{Cx, Deviation, Msg, Record, Reply, Request, Role, Store, Stored};
 
 impl Role for Store {
-    type Commands = Commands;
-    type State = Record;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, _: &mut Out<Commands>) -> Record {
-        if let Some(Stored::Record(record)) = saved { *record } else { Record::default() }
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Record(record)) = cx.saved() {
+            *self = *record;
+        }
     }
 
-    fn on_msg(&self, _: Id, record: &mut Record, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Rule 2: a write compares the version and changes it.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         let Msg::Request(connection, request) = msg else { return };
         let reply = match request {
-            Request::Get => Reply::Found(*record),
-            Request::Update(new) if new.version == record.version || self.deviations.has(Deviation::BlindWrite) => {
-                *record = Record { version: record.version + 1, ..new };
-                out.save(Stored::Record(*record));
-                Reply::Updated(*record)
+            Request::Get => Reply::Found(*self),
+            Request::Update(new) if new.version == self.version || cx.has(Deviation::BlindWrite) => {
+                *self = Record { version: self.version + 1, ..new };
+                cx.save(Stored::Record(*self));
+                Reply::Updated(*self)
             }
             Request::Update(_) => Reply::Conflict,
         };
-        out.send(src, Msg::Reply(connection, reply));
+        cx.reply(Msg::Reply(connection, reply));
     }
 }
