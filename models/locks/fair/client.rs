@@ -1,14 +1,9 @@
 //! A caller and its client library: lock, wait, unlock.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Commands, Msg, Reply, Request, Timer};
-use super::watchdog::Watchdog;
-use super::{Deviation, Params};
-use crate::stores::ticks;
+use super::{Cx, Deviation, FairLock, Msg, Reply, Request, Role, Timer, Watchdog};
+use crate::locks::clock::ticks;
 
 /// The phase of a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -35,7 +30,7 @@ pub enum Phase {
 
 /// The state of a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
+pub struct Client {
     /// The current phase.
     pub phase: Phase,
     /// The number of rounds begun.
@@ -50,174 +45,167 @@ pub struct ClientState {
     pub watchdog: Watchdog,
 }
 
-impl ClientState {
+impl Client {
     /// Whether the caller is blocked in `lock` or `try_lock`.
     pub(super) fn is_waiting(&self) -> bool {
         matches!(self.phase, Phase::Locking { .. } | Phase::Subscribing | Phase::Sleeping)
     }
 
-    fn stop_waiting(&mut self, out: &mut Out<Commands>) {
+    fn stop_waiting(&mut self, cx: &mut Cx) {
         self.waited = None;
         for timer in [Timer::Poll, Timer::WaitOver, Timer::Interrupt, Timer::NoReply] {
-            out.cancel_timer(timer);
-        }
-    }
-}
-
-/// A client.
-#[derive(Clone, Debug)]
-pub struct Client {
-    pub(super) server: Id,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    fn call(&self, me: &mut ClientState, request: Request, phase: Phase, out: &mut Out<Commands>) {
-        me.phase = phase;
-        out.send(self.server, Msg::Request(me.round, request));
-        out.set_timer(Timer::NoReply, ticks(self.params.timeout as u8));
-    }
-
-    fn begin_round(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.round += 1;
-        out.save(me.round);
-        if self.params.wait > 0 {
-            me.waited = Some(0);
-            out.set_timer(Timer::WaitOver, ticks(self.params.wait as u8));
-        }
-        if self.params.interrupts {
-            out.set_timer(Timer::Interrupt, model_timeout());
-        }
-        self.attempt(me, out);
-    }
-
-    fn attempt(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        out.cancel_timer(Timer::Poll);
-        self.call(me, Request::Lock, Phase::Locking { notified: false }, out);
-    }
-
-    fn on_granted(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.stop_waiting(out);
-        me.holds += 1;
-        me.watchdog.start(me.round, out);
-        Self::work(me, if me.holds < self.params.nesting { Timer::Lock } else { Timer::Unlock }, out);
-    }
-
-    fn on_queued(&self, me: &mut ClientState, notified: bool, out: &mut Out<Commands>) {
-        if me.waited.is_some() && self.breaks(Deviation::WaitRestarts) {
-            out.set_timer(Timer::WaitOver, ticks(self.params.wait as u8));
-        }
-        if !me.subscribed {
-            self.call(me, Request::Subscribe, Phase::Subscribing, out);
-        } else if notified && !self.breaks(Deviation::DropEarlyNotification) {
-            self.attempt(me, out);
-        } else {
-            self.sleep(me, out);
-        }
-    }
-
-    /// Tries again, because a release before the subscription sent no notification.
-    fn on_subscribed(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.subscribed = true;
-        if self.breaks(Deviation::NoRecheck) { self.sleep(me, out) } else { self.attempt(me, out) }
-    }
-
-    fn sleep(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.phase = Phase::Sleeping;
-        out.cancel_timer(Timer::NoReply);
-        if self.params.poll > 0 {
-            out.set_timer(Timer::Poll, ticks(self.params.poll as u8));
-        }
-    }
-
-    fn work(me: &mut ClientState, next: Timer, out: &mut Out<Commands>) {
-        me.phase = Phase::Working;
-        out.cancel_timer(Timer::NoReply);
-        out.set_timer(next, model_timeout());
-    }
-
-    /// The hold is gone, so the caller stops working.
-    fn on_renewal_failed(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.watchdog.stop(out);
-        if me.holds > 0 {
-            self.end_round(me, out);
-            if self.breaks(Deviation::StaleWatchdog) {
-                me.watchdog = Watchdog::Failed;
-            }
-        }
-    }
-
-    /// A call has failed. Without the watchdog, any hold that it left on the server expires.
-    fn on_no_reply(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        if !(me.phase == Phase::Unlocking && self.breaks(Deviation::RenewAfterFailedUnlock)) {
-            me.watchdog.stop(out);
-        }
-        self.end_round(me, out);
-    }
-
-    fn end_round(&self, me: &mut ClientState, out: &mut Out<Commands>) {
-        me.stop_waiting(out);
-        *me = ClientState { round: me.round, watchdog: me.watchdog, ..ClientState::default() };
-        out.cancel_timer(Timer::Unlock);
-        if me.round < self.params.rounds {
-            out.set_timer(Timer::Lock, model_timeout());
-        } else {
-            out.cancel_timer(Timer::Lock);
+            cx.cancel_timer(timer);
         }
     }
 }
 
 impl Role for Client {
-    type Commands = Commands;
-    type State = ClientState;
-
-    fn on_start(&self, _: Id, round: Option<&usize>, out: &mut Out<Commands>) -> ClientState {
-        let mut me = ClientState { round: round.copied().unwrap_or(0), ..ClientState::default() };
-        self.end_round(&mut me, out);
-        me
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.round = cx.saved().copied().unwrap_or(0);
+        self.end_round(cx);
     }
 
-    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         let Msg::Reply(round, reply) = msg else { return };
-        match (me.phase, reply) {
-            (_, Reply::Renewed) if me.watchdog.renews(round) => me.watchdog.on_renewed(),
-            (_, Reply::NotHeld) if me.watchdog.renews(round) => self.on_renewal_failed(me, out),
-            _ if round != me.round => {}
-            (Phase::Locking { .. }, Reply::Granted) => self.on_granted(me, out),
-            (_, Reply::Granted) if self.breaks(Deviation::LateWatchdog) => me.watchdog.start(round, out),
-            (Phase::Locking { notified }, Reply::Queued) => self.on_queued(me, notified, out),
-            (Phase::Locking { .. }, Reply::Available) => me.phase = Phase::Locking { notified: true },
-            (Phase::Subscribing, Reply::Subscribed) => self.on_subscribed(me, out),
-            (Phase::Sleeping, Reply::Available) => self.attempt(me, out),
-            (Phase::Unlocking, Reply::Unlocked) if me.holds > 0 => Self::work(me, Timer::Unlock, out),
+        match (self.phase, reply) {
+            (_, Reply::Renewed) if self.watchdog.renews(round) => self.watchdog.on_renewed(),
+            (_, Reply::NotHeld) if self.watchdog.renews(round) => self.on_renewal_failed(cx),
+            _ if round != self.round => {}
+            (Phase::Locking { .. }, Reply::Granted) => self.on_granted(cx),
+            (_, Reply::Granted) if cx.has(Deviation::LateWatchdog) => self.watchdog.start(round, cx),
+            (Phase::Locking { notified }, Reply::Queued) => self.on_queued(notified, cx),
+            (Phase::Locking { .. }, Reply::Available) => self.phase = Phase::Locking { notified: true },
+            (Phase::Subscribing, Reply::Subscribed) => self.on_subscribed(cx),
+            (Phase::Sleeping, Reply::Available) => self.attempt(cx),
+            (Phase::Unlocking, Reply::Unlocked) if self.holds > 0 => self.work(Timer::Unlock, cx),
             (Phase::Unlocking | Phase::Leaving, Reply::Unlocked) => {
-                me.watchdog.stop(out);
-                self.end_round(me, out);
+                self.watchdog.stop(cx);
+                self.end_round(cx);
             }
             _ => {}
         }
     }
 
-    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
-            Timer::Lock if me.phase == Phase::Idle => self.begin_round(me, out),
-            Timer::Lock | Timer::Poll => self.attempt(me, out),
+            Timer::Lock if self.phase == Phase::Idle => self.begin_round(cx),
+            Timer::Lock | Timer::Poll => self.attempt(cx),
             Timer::Unlock => {
-                me.holds -= 1;
-                self.call(me, Request::Unlock, Phase::Unlocking, out);
+                self.holds -= 1;
+                self.call(Request::Unlock, Phase::Unlocking, cx);
             }
             Timer::WaitOver | Timer::Interrupt => {
-                me.stop_waiting(out);
-                self.call(me, Request::Unlock, Phase::Leaving, out);
+                self.stop_waiting(cx);
+                self.call(Request::Unlock, Phase::Leaving, cx);
             }
-            Timer::NoReply => self.on_no_reply(me, out),
-            Timer::Renew => me.watchdog.renew(self.server, self.params.ttl, out),
+            Timer::NoReply => self.on_no_reply(cx),
+            Timer::Renew => self.watchdog.renew(cx),
             Timer::HoldExpires(_) | Timer::PlaceExpires(_) => {}
+        }
+    }
+
+    fn on_tick(&mut self, lock: &FairLock) {
+        if let Some(waited) = &mut self.waited {
+            *waited = (*waited + 1).min(lock.params.wait + 1);
+        }
+    }
+}
+
+impl Client {
+    fn call(&mut self, request: Request, phase: Phase, cx: &mut Cx) {
+        self.phase = phase;
+        cx.send(cx.server, Msg::Request(self.round, request));
+        cx.set_timer_ms(Timer::NoReply, ticks(cx.params.timeout));
+    }
+
+    /// The caller calls `lock` or `try_lock`.
+    fn begin_round(&mut self, cx: &mut Cx) {
+        self.round += 1;
+        cx.save(self.round);
+        if cx.params.wait > 0 {
+            self.waited = Some(0);
+            cx.set_timer_ms(Timer::WaitOver, ticks(cx.params.wait));
+        }
+        if cx.params.interrupts {
+            cx.set_timer(Timer::Interrupt);
+        }
+        self.attempt(cx);
+    }
+
+    fn attempt(&mut self, cx: &mut Cx) {
+        cx.cancel_timer(Timer::Poll);
+        self.call(Request::Lock, Phase::Locking { notified: false }, cx);
+    }
+
+    /// Rules 4 and 5: it counts the hold, and starts the watchdog.
+    fn on_granted(&mut self, cx: &mut Cx) {
+        self.stop_waiting(cx);
+        self.holds += 1;
+        self.watchdog.start(self.round, cx);
+        self.work(if self.holds < cx.params.nesting { Timer::Lock } else { Timer::Unlock }, cx);
+    }
+
+    /// Rule 2: a refused client subscribes. After that it sleeps, unless a notification has overtaken the refusal.
+    fn on_queued(&mut self, notified: bool, cx: &mut Cx) {
+        if self.waited.is_some() && cx.has(Deviation::WaitRestarts) {
+            cx.set_timer_ms(Timer::WaitOver, ticks(cx.params.wait));
+        }
+        if !self.subscribed {
+            self.call(Request::Subscribe, Phase::Subscribing, cx);
+        } else if notified && !cx.has(Deviation::DropEarlyNotification) {
+            self.attempt(cx);
+        } else {
+            self.sleep(cx);
+        }
+    }
+
+    /// Tries again, because a release before the subscription sent no notification.
+    fn on_subscribed(&mut self, cx: &mut Cx) {
+        self.subscribed = true;
+        if cx.has(Deviation::NoRecheck) { self.sleep(cx) } else { self.attempt(cx) }
+    }
+
+    fn sleep(&mut self, cx: &mut Cx) {
+        self.phase = Phase::Sleeping;
+        cx.cancel_timer(Timer::NoReply);
+        if cx.params.poll > 0 {
+            cx.set_timer_ms(Timer::Poll, ticks(cx.params.poll));
+        }
+    }
+
+    fn work(&mut self, next: Timer, cx: &mut Cx) {
+        self.phase = Phase::Working;
+        cx.cancel_timer(Timer::NoReply);
+        cx.set_timer(next);
+    }
+
+    /// The hold is gone, so the caller stops working.
+    fn on_renewal_failed(&mut self, cx: &mut Cx) {
+        self.watchdog.stop(cx);
+        if self.holds > 0 {
+            self.end_round(cx);
+            if cx.has(Deviation::StaleWatchdog) {
+                self.watchdog = Watchdog::Failed;
+            }
+        }
+    }
+
+    /// A call has failed. Without the watchdog, any hold that it left on the server expires.
+    fn on_no_reply(&mut self, cx: &mut Cx) {
+        if !(self.phase == Phase::Unlocking && cx.has(Deviation::RenewAfterFailedUnlock)) {
+            self.watchdog.stop(cx);
+        }
+        self.end_round(cx);
+    }
+
+    fn end_round(&mut self, cx: &mut Cx) {
+        self.stop_waiting(cx);
+        *self = Client { round: self.round, watchdog: self.watchdog, ..Client::default() };
+        cx.cancel_timer(Timer::Unlock);
+        if self.round < cx.params.rounds {
+            cx.set_timer(Timer::Lock);
+        } else {
+            cx.cancel_timer(Timer::Lock);
         }
     }
 }

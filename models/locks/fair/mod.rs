@@ -3,6 +3,9 @@
 //! How does a queue stay fair when waiters can die? If a dead waiter keeps its place, it blocks the lock. If places
 //! time out, a live waiter can lose its place and sleep forever. So places time out, and waiters poll to refresh them.
 //!
+//! For example, A holds the lock, and B and C wait. B dies, and its place expires. C keeps its place by polling, and
+//! gets the lock when A releases it.
+//!
 //! **Source.** Redisson's [`RedissonFairLock`] for the queue, the hold count, the notifications and the watchdog.
 //! Unlike Redisson, this lock refreshes a place on every attempt, and uses the same queue for readers and permits.
 //!
@@ -22,19 +25,14 @@
 //! [`RedissonFairLock`]: https://github.com/redisson/redisson
 
 mod client;
-mod member;
-mod message;
 mod properties;
 mod server;
 mod watchdog;
 
-use quorate::Id;
 use quorate::model::{Environment, Hints};
 
-pub use client::{Client, ClientState, Phase};
-pub use member::{Member, State};
-pub use message::{Msg, Owner, Reply, Request, Timer};
-pub use server::{Hold, Server, ServerState};
+pub use client::{Client, Phase};
+pub use server::{Hold, Server};
 pub use watchdog::Watchdog;
 
 quorate::protocol! {
@@ -105,8 +103,83 @@ quorate::protocol! {
     require params.readers <= params.clients,
         "`readers` is {}, but must be at most `clients`, which is {}", params.readers, params.clients;
 
-    role client: [Member; params.clients] = Member::Client(Client { server, params: params.clone(), deviations });
-    role server: Member = Member::Server(Server { params: params.clone(), deviations });
+    /// The owner of a hold, a place or a subscription.
+    #[derive(Copy)]
+    struct Owner {
+        /// The client.
+        pub client: Id,
+        /// Its round, from 1.
+        pub round: usize,
+    }
+
+    /// A command or an atomic script.
+    enum Request {
+        /// Takes a hold, or else a place in the queue.
+        Lock,
+        /// Gives up one hold, or the place in the queue.
+        Unlock,
+        /// Subscribes to notifications.
+        Subscribe,
+        /// Restarts the time to live of a hold.
+        Renew,
+    }
+
+    /// A reply or a notification.
+    enum Reply {
+        /// The client has one more hold.
+        Granted,
+        /// The client has a place in the queue.
+        Queued,
+        /// The unlock was executed.
+        Unlocked,
+        /// The subscription is active.
+        Subscribed,
+        /// The hold was renewed.
+        Renewed,
+        /// There is no hold to renew.
+        NotHeld,
+        /// A notification: the client can now enter.
+        Available,
+    }
+
+    /// A message, with the round of the client.
+    #[derive(Copy)]
+    enum Msg {
+        /// To the server.
+        Request(usize, Request),
+        /// To a client.
+        Reply(usize, Reply),
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The caller requests the lock.
+        Lock,
+        /// The caller releases one hold.
+        Unlock,
+        /// A waiter tries again.
+        Poll,
+        /// The waiting time of `try_lock` is over.
+        WaitOver,
+        /// A waiting caller is interrupted.
+        Interrupt,
+        /// A call times out.
+        NoReply,
+        /// A renewal is due.
+        Renew,
+        /// A hold expires.
+        HoldExpires(Owner),
+        /// A place in the queue expires.
+        PlaceExpires(Owner),
+    }
+
+    role client: [Client; params.clients] from Client::default();
+    role server: Server from Server::default();
+    // A client saves its round, which stands for a random owner id.
+    storage usize;
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -157,12 +230,6 @@ quorate::protocol! {
             }
         }
 
-        fn tick_clock(&self, _: Id, state: &mut State) {
-            if let State::Client(ClientState { waited: Some(waited), .. }) = state {
-                *waited = (*waited + 1).min(self.params.wait + 1);
-            }
-        }
-
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
             let is_one_turn_each = params.rounds == 1 && params.nesting == 1 && params.wait == 0 && !params.interrupts;
             let has_company = params.clients > 2 || params.readers > 0 || params.permits > 1;
@@ -189,3 +256,6 @@ impl Params {
         usize::from(client) < self.readers
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<FairLock>;

@@ -4,11 +4,7 @@ use quorate::Id;
 use quorate::model::{Node, Property, PropertyBuilder};
 use quorate::system::Evidence;
 
-use super::client::{ClientState, Phase};
-use super::member::{Member, State};
-use super::message::Owner;
-use super::server::ServerState;
-use super::{FairLock, Params};
+use super::{Client, FairLock, Member, Owner, Params, Phase, Server, State};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<FairLock>> {
@@ -69,7 +65,7 @@ pub(super) fn all() -> Vec<Property<FairLock>> {
 /// A property whose evidence is the first client that passes `test`.
 fn by_client(
     property: PropertyBuilder<FairLock>,
-    test: fn(&Params, &ClientState) -> bool,
+    test: fn(&Params, &Client) -> bool,
     text: &'static str,
 ) -> Property<FairLock> {
     property.by_nodes(
@@ -78,11 +74,11 @@ fn by_client(
     )
 }
 
-fn client<'a>(node: &Node<'a, Member>) -> Option<&'a ClientState> {
+fn client<'a>(node: &Node<'a, Member>) -> Option<&'a Client> {
     if let State::Client(me) = node.state? { Some(me) } else { None }
 }
 
-fn server(_: &FairLock, node: &Node<'_, Member>) -> Option<ServerState> {
+fn server(_: &FairLock, node: &Node<'_, Member>) -> Option<Server> {
     if let State::Server(me) = node.state? { Some(me.clone()) } else { None }
 }
 
@@ -99,7 +95,7 @@ fn can_share(params: &Params, clients: &[Id]) -> bool {
     readers == clients.len() || (readers == 0 && clients.len() <= params.permits)
 }
 
-fn overtaken(it: &FairLock, before: &[Option<ServerState>], after: &[Option<ServerState>]) -> Option<Evidence> {
+fn overtaken(it: &FairLock, before: &[Option<Server>], after: &[Option<Server>]) -> Option<Evidence> {
     let before = before.iter().flatten().next()?;
     let after = after.iter().flatten().next()?;
     let new = after.holders().find(|owner| before.holders().all(|old| old != *owner))?;
@@ -109,7 +105,7 @@ fn overtaken(it: &FairLock, before: &[Option<ServerState>], after: &[Option<Serv
     (!can_share(&it.params, &all)).then(|| Evidence::new(format!("{:?} overtakes {first:?}", new.client)))
 }
 
-fn dropped(_: &FairLock, nodes: &[(Option<Owner>, Option<ServerState>)]) -> Option<Evidence> {
+fn dropped(_: &FairLock, nodes: &[(Option<Owner>, Option<Server>)]) -> Option<Evidence> {
     let server = nodes.iter().find_map(|(_, server)| server.as_ref())?;
     let sleeper = nodes.iter().filter_map(|(sleeper, _)| *sleeper).find(|owner| !server.queue.contains(owner))?;
     Some(Evidence::new(format!("{:?} sleeps, and has no place in the queue", sleeper.client)))

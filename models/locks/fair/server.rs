@@ -1,12 +1,9 @@
 //! The scripts of the lock, each of which Redis executes atomically.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::message::{Commands, Msg, Owner, Reply, Request, Timer};
-use super::{Deviation, Params};
-use crate::stores::ticks;
+use super::{Cx, Deviation, Msg, Owner, Reply, Request, Role, Timer};
+use crate::locks::clock::ticks;
 
 /// A client's hold on the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -19,7 +16,7 @@ pub struct Hold {
 
 /// The state of the server. A crash loses all of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct ServerState {
+pub struct Server {
     /// The holds, sorted.
     pub holds: Vec<Hold>,
     /// The waiters, oldest first.
@@ -28,7 +25,7 @@ pub struct ServerState {
     pub subscribers: Vec<Owner>,
 }
 
-impl ServerState {
+impl Server {
     pub(super) fn holders(&self) -> impl Iterator<Item = Owner> + '_ {
         self.holds.iter().map(|hold| hold.owner)
     }
@@ -42,10 +39,10 @@ impl ServerState {
         self.holds.iter_mut().find(|hold| hold.owner == owner)
     }
 
-    fn remove_waiter(&mut self, owner: Owner, out: &mut Out<Commands>) {
+    fn remove_waiter(&mut self, owner: Owner, cx: &mut Cx) {
         self.queue.retain(|waiter| *waiter != owner);
         self.subscribers.retain(|subscriber| *subscriber != owner);
-        out.cancel_timer(Timer::PlaceExpires(owner));
+        cx.cancel_timer(Timer::PlaceExpires(owner));
     }
 
     fn subscribe(&mut self, owner: Owner) -> Reply {
@@ -56,111 +53,99 @@ impl ServerState {
     }
 }
 
-/// The server.
-#[derive(Clone, Debug)]
-pub struct Server {
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
+impl Role for Server {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Msg::Request(round, request) = msg else { return };
+        let owner = Owner { client: cx.sender(), round };
+        let reply = match request {
+            Request::Lock => self.lock(owner, cx),
+            Request::Unlock => self.unlock(owner, cx),
+            Request::Subscribe => self.subscribe(owner),
+            Request::Renew => self.renew(owner, cx),
+        };
+        cx.reply(Msg::Reply(round, reply));
+    }
+
+    fn on_timer(&mut self, timer: Timer, _: &mut Cx) {
+        match timer {
+            Timer::HoldExpires(owner) => self.holds.retain(|hold| hold.owner != owner),
+            Timer::PlaceExpires(owner) => self.queue.retain(|waiter| *waiter != owner),
+            _ => {}
+        }
+    }
 }
 
 impl Server {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// Whether `owner` can enter. Earlier waiters count as holders, so that it takes nothing that they need.
-    fn admits(&self, me: &ServerState, owner: Owner) -> bool {
-        let reads = self.params.is_reader(owner.client);
-        let waiters = if self.breaks(Deviation::SkipQueue) {
+    fn admits(&self, owner: Owner, cx: &Cx) -> bool {
+        let reads = cx.params.is_reader(owner.client);
+        let waiters = if cx.has(Deviation::SkipQueue) {
             &[]
-        } else if reads && self.breaks(Deviation::WaitForLaterWriters) {
-            me.queue.as_slice()
+        } else if reads && cx.has(Deviation::WaitForLaterWriters) {
+            self.queue.as_slice()
         } else {
-            me.ahead_of(owner)
+            self.ahead_of(owner)
         };
-        let mut others = me.holders().chain(waiters.iter().copied());
-        let needed = me.holds.len() + waiters.len() + usize::from(!self.breaks(Deviation::ExtraPermit));
-        let has_room = reads || needed <= self.params.permits;
-        has_room && others.all(|other| self.params.is_reader(other.client) == reads)
+        let mut others = self.holders().chain(waiters.iter().copied());
+        let needed = self.holds.len() + waiters.len() + usize::from(!cx.has(Deviation::ExtraPermit));
+        let has_room = reads || needed <= cx.params.permits;
+        has_room && others.all(|other| cx.params.is_reader(other.client) == reads)
     }
 
-    fn lock(&self, me: &mut ServerState, owner: Owner, out: &mut Out<Commands>) -> Reply {
-        if let Some(hold) = me.hold_of(owner)
-            && !self.breaks(Deviation::NotReentrant)
+    /// Rules 1 and 4: it counts another hold of a holder, admits the client, or gives it a place.
+    fn lock(&mut self, owner: Owner, cx: &mut Cx) -> Reply {
+        if let Some(hold) = self.hold_of(owner)
+            && !cx.has(Deviation::NotReentrant)
         {
             hold.count += 1;
-        } else if self.admits(me, owner) {
-            me.remove_waiter(owner, out);
-            me.holds.insert(me.holds.partition_point(|hold| hold.owner < owner), Hold { owner, count: 1 });
+        } else if self.admits(owner, cx) {
+            self.remove_waiter(owner, cx);
+            self.holds.insert(self.holds.partition_point(|hold| hold.owner < owner), Hold { owner, count: 1 });
         } else {
-            return self.enqueue(me, owner, out);
+            return self.enqueue(owner, cx);
         }
-        self.renew(me, owner, out);
+        self.renew(owner, cx);
         Reply::Granted
     }
 
-    fn enqueue(&self, me: &mut ServerState, owner: Owner, out: &mut Out<Commands>) -> Reply {
-        let is_new = !me.queue.contains(&owner);
+    /// Gives the client a place, or refreshes the one that it has.
+    fn enqueue(&mut self, owner: Owner, cx: &mut Cx) -> Reply {
+        let is_new = !self.queue.contains(&owner);
         if is_new {
-            me.queue.push(owner);
+            self.queue.push(owner);
         }
-        if self.params.place_ttl > 0 && (is_new || !self.breaks(Deviation::PlaceNotRefreshed)) {
-            out.set_timer(Timer::PlaceExpires(owner), ticks(self.params.place_ttl as u8));
+        if cx.params.place_ttl > 0 && (is_new || !cx.has(Deviation::PlaceNotRefreshed)) {
+            cx.set_timer_ms(Timer::PlaceExpires(owner), ticks(cx.params.place_ttl));
         }
         Reply::Queued
     }
 
-    fn unlock(&self, me: &mut ServerState, owner: Owner, out: &mut Out<Commands>) -> Reply {
-        if let Some(hold) = me.hold_of(owner)
+    /// Rules 3 and 4: the last unlock frees the lock, and notifies the subscribers that can now enter.
+    fn unlock(&mut self, owner: Owner, cx: &mut Cx) -> Reply {
+        if let Some(hold) = self.hold_of(owner)
             && hold.count > 1
-            && !self.breaks(Deviation::NoHoldCount)
+            && !cx.has(Deviation::NoHoldCount)
         {
             hold.count -= 1;
             return Reply::Unlocked;
         }
-        me.holds.retain(|hold| hold.owner != owner && !self.breaks(Deviation::ReleaseAll));
-        out.cancel_timer(Timer::HoldExpires(owner));
-        me.remove_waiter(owner, out);
-        for waiter in me.queue.iter().filter(|waiter| me.subscribers.contains(waiter) && self.admits(me, **waiter)) {
-            out.send(waiter.client, Msg::Reply(waiter.round, Reply::Available));
+        self.holds.retain(|hold| hold.owner != owner && !cx.has(Deviation::ReleaseAll));
+        cx.cancel_timer(Timer::HoldExpires(owner));
+        self.remove_waiter(owner, cx);
+        for &waiter in &self.queue {
+            if self.subscribers.contains(&waiter) && self.admits(waiter, cx) {
+                cx.send(waiter.client, Msg::Reply(waiter.round, Reply::Available));
+            }
         }
         Reply::Unlocked
     }
 
-    fn renew(&self, me: &mut ServerState, owner: Owner, out: &mut Out<Commands>) -> Reply {
-        if me.hold_of(owner).is_none() {
+    /// Rule 5: restarts the time to live of a hold.
+    fn renew(&mut self, owner: Owner, cx: &mut Cx) -> Reply {
+        if self.hold_of(owner).is_none() {
             return Reply::NotHeld;
         }
-        out.set_timer(Timer::HoldExpires(owner), ticks(self.params.ttl as u8));
+        cx.set_timer_ms(Timer::HoldExpires(owner), ticks(cx.params.ttl));
         Reply::Renewed
-    }
-}
-
-impl Role for Server {
-    type Commands = Commands;
-    type State = ServerState;
-
-    fn on_start(&self, _: Id, _: Option<&usize>, _: &mut Out<Commands>) -> ServerState {
-        ServerState::default()
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ServerState, client: Id, msg: Msg, out: &mut Out<Commands>) {
-        let Msg::Request(round, request) = msg else { return };
-        let owner = Owner { client, round };
-        let reply = match request {
-            Request::Lock => self.lock(me, owner, out),
-            Request::Unlock => self.unlock(me, owner, out),
-            Request::Subscribe => me.subscribe(owner),
-            Request::Renew => self.renew(me, owner, out),
-        };
-        out.send(client, Msg::Reply(round, reply));
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ServerState, timer: &Timer, _: &mut Out<Commands>) {
-        match timer {
-            Timer::HoldExpires(owner) => me.holds.retain(|hold| hold.owner != *owner),
-            Timer::PlaceExpires(owner) => me.queue.retain(|waiter| waiter != owner),
-            _ => {}
-        }
     }
 }

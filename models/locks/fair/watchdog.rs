@@ -1,10 +1,9 @@
 //! The background task that renews a hold.
 
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::message::{Commands, Msg, Request, Timer};
-use crate::stores::ticks;
+use super::{Cx, Msg, Request, Timer};
+use crate::locks::clock::ticks;
 
 /// The state of the task. It runs independently of the caller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -25,16 +24,16 @@ pub enum Watchdog {
 
 impl Watchdog {
     /// Starts the task unless one is registered: nested holds share it.
-    pub(super) fn start(&mut self, round: usize, out: &mut Out<Commands>) {
+    pub(super) fn start(&mut self, round: usize, cx: &mut Cx) {
         if *self == Self::Off {
             *self = Self::Running { round, unanswered: 0 };
-            out.set_timer(Timer::Renew, ticks(1));
+            cx.set_timer_ms(Timer::Renew, ticks(1));
         }
     }
 
-    pub(super) fn stop(&mut self, out: &mut Out<Commands>) {
+    pub(super) fn stop(&mut self, cx: &mut Cx) {
         *self = Self::Off;
-        out.cancel_timer(Timer::Renew);
+        cx.cancel_timer(Timer::Renew);
     }
 
     pub(super) fn renews(self, wanted: usize) -> bool {
@@ -42,13 +41,13 @@ impl Watchdog {
     }
 
     /// Sends a renewal. The limit on unanswered ones keeps the number of messages in flight finite.
-    pub(super) fn renew(&mut self, server: Id, unanswered_max: usize, out: &mut Out<Commands>) {
+    pub(super) fn renew(&mut self, cx: &mut Cx) {
         let Self::Running { round, unanswered } = self else { return };
-        if *unanswered < unanswered_max {
+        if *unanswered < cx.params.ttl {
             *unanswered += 1;
-            out.send(server, Msg::Request(*round, Request::Renew));
+            cx.send(cx.server, Msg::Request(*round, Request::Renew));
         }
-        out.set_timer(Timer::Renew, ticks(1));
+        cx.set_timer_ms(Timer::Renew, ticks(1));
     }
 
     pub(super) fn on_renewed(&mut self) {
