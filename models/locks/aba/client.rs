@@ -2,12 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::Role;
-use quorate::{Id, Out};
+use quorate::model::Gather;
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Cell, Commands, Head, Msg, Timer};
+use super::{Cell, Cx, Head, Msg, Role, Sizes, Timer};
 
 /// What a client does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -33,7 +31,7 @@ pub enum Phase {
 
 /// A client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
+pub struct Client {
     /// The current phase.
     pub phase: Phase,
     /// The cells that it has.
@@ -44,7 +42,13 @@ pub struct ClientState {
     pub refused: bool,
 }
 
-impl ClientState {
+impl Client {
+    /// The client with this index. Its first cells follow those of the stack and of the clients before it.
+    pub(super) fn new(params: &Sizes, index: usize) -> Self {
+        let has = (params.stacked + index * params.own..).take(params.own).map(Cell::from).gather();
+        Self { phase: Phase::Idle, has, left: params.operations, refused: false }
+    }
+
     /// The head that it has read.
     pub(super) fn read(&self) -> Option<Head> {
         match self.phase {
@@ -54,54 +58,40 @@ impl ClientState {
     }
 }
 
-/// A client.
-#[derive(Clone, Debug)]
-pub struct Client {
-    pub(super) memory: Id,
-    /// The cells that it has at first.
-    pub(super) own: BTreeSet<Cell>,
-    pub(super) operations: usize,
-}
-
 impl Role for Client {
-    type Commands = Commands;
-    type State = ClientState;
-
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> ClientState {
-        let me = ClientState { phase: Phase::Idle, has: self.own.clone(), left: self.operations, refused: false };
-        choose(&me, out);
-        me
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.offer_operations(cx);
     }
 
-    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
-        choices(me).filter(|other| other != timer).for_each(|other| out.cancel_timer(other));
-        match *timer {
-            Timer::Pop => self.read(me, Operation::Pop, out),
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        self.operations().filter(|other| *other != timer).for_each(|other| cx.cancel_timer(other));
+        match timer {
+            Timer::Pop => self.read_head(Operation::Pop, cx),
             Timer::Push(cell) => {
-                me.has.remove(&cell);
-                self.read(me, Operation::Push(cell), out);
+                self.has.remove(&cell);
+                self.read_head(Operation::Push(cell), cx);
             }
         }
     }
 
-    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
-        match (me.phase, msg) {
-            (Phase::Reading(operation), Msg::Head(head)) => self.was_read(me, operation, head, out),
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        match (self.phase, msg) {
+            (Phase::Reading(operation), Msg::Head(head)) => self.was_read(operation, head, cx),
             (Phase::Preparing(Operation::Pop, head), Msg::Next(next)) => {
-                self.swing(me, Operation::Pop, head, next, out);
+                self.swing(Operation::Pop, head, next, cx);
             }
             (Phase::Preparing(Operation::Push(cell), head), Msg::Linked) => {
-                self.swing(me, Operation::Push(cell), head, Some(cell), out);
+                self.swing(Operation::Push(cell), head, Some(cell), cx);
             }
             // After a pop, the client owns the former top.
             (Phase::Swinging(Operation::Pop, head), Msg::Swung(true)) => {
-                me.has.extend(head.cell);
-                done(me, out);
+                self.has.extend(head.cell);
+                self.done(cx);
             }
-            (Phase::Swinging(Operation::Push(_), _), Msg::Swung(true)) => done(me, out),
+            (Phase::Swinging(Operation::Push(_), _), Msg::Swung(true)) => self.done(cx),
             (Phase::Swinging(operation, _), Msg::Swung(false)) => {
-                me.refused = true;
-                self.read(me, operation, out);
+                self.refused = true;
+                self.read_head(operation, cx);
             }
             _ => {}
         }
@@ -109,39 +99,44 @@ impl Role for Client {
 }
 
 impl Client {
-    fn read(&self, me: &mut ClientState, operation: Operation, out: &mut Out<Commands>) {
-        out.send(self.memory, Msg::ReadHead);
-        me.phase = Phase::Reading(operation);
+    /// Each attempt begins with a read of the head.
+    fn read_head(&mut self, operation: Operation, cx: &mut Cx) {
+        cx.send(cx.memory, Msg::ReadHead);
+        self.phase = Phase::Reading(operation);
     }
 
     /// A pop reads the next cell, and a push links its cell to the top. An empty stack cannot be popped.
-    fn was_read(&self, me: &mut ClientState, operation: Operation, head: Head, out: &mut Out<Commands>) {
+    fn was_read(&mut self, operation: Operation, head: Head, cx: &mut Cx) {
         match (operation, head.cell) {
-            (Operation::Pop, None) => return done(me, out),
-            (Operation::Pop, Some(cell)) => out.send(self.memory, Msg::ReadNext(cell)),
-            (Operation::Push(cell), next) => out.send(self.memory, Msg::Link { cell, next }),
+            (Operation::Pop, None) => return self.done(cx),
+            (Operation::Pop, Some(cell)) => cx.send(cx.memory, Msg::ReadNext(cell)),
+            (Operation::Push(cell), next) => cx.send(cx.memory, Msg::Link { cell, next }),
         }
-        me.phase = Phase::Preparing(operation, head);
+        self.phase = Phase::Preparing(operation, head);
     }
 
-    fn swing(&self, me: &mut ClientState, operation: Operation, from: Head, to: Option<Cell>, out: &mut Out<Commands>) {
-        out.send(self.memory, Msg::Swing { from, to });
-        me.phase = Phase::Swinging(operation, from);
+    /// Swaps the head if it is still the one that was read.
+    fn swing(&mut self, operation: Operation, from: Head, to: Option<Cell>, cx: &mut Cx) {
+        cx.send(cx.memory, Msg::Swing { from, to });
+        self.phase = Phase::Swinging(operation, from);
     }
-}
 
-/// Whichever timer fires first is what the client does next.
-fn choose(me: &ClientState, out: &mut Out<Commands>) {
-    if me.left > 0 {
-        choices(me).for_each(|timer| out.set_timer(timer, model_timeout()));
+    /// The operation is over.
+    fn done(&mut self, cx: &mut Cx) {
+        self.phase = Phase::Idle;
+        self.left -= 1;
+        self.refused = false;
+        self.offer_operations(cx);
     }
-}
 
-fn choices(me: &ClientState) -> impl Iterator<Item = Timer> {
-    me.has.iter().map(|cell| Timer::Push(*cell)).chain([Timer::Pop])
-}
+    /// Whichever timer fires first is what the client does next.
+    fn offer_operations(&self, cx: &mut Cx) {
+        if self.left > 0 {
+            self.operations().for_each(|timer| cx.set_timer(timer));
+        }
+    }
 
-fn done(me: &mut ClientState, out: &mut Out<Commands>) {
-    (me.phase, me.left, me.refused) = (Phase::Idle, me.left - 1, false);
-    choose(me, out);
+    fn operations(&self) -> impl Iterator<Item = Timer> {
+        self.has.iter().map(|cell| Timer::Push(*cell)).chain([Timer::Pop])
+    }
 }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
 
-use super::{Cell, Commands, Deviation, Guard, Msg};
+use super::{Cell, Cx, Deviation, Guard, Msg, Role};
 
 /// The number of tags, if they wrap around.
 const TAGS: u8 = 2;
@@ -24,7 +23,7 @@ pub struct Head {
 
 /// What the memory holds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct MemoryState {
+pub struct Memory {
     /// The head.
     pub head: Head,
     /// Of each cell, the one below it.
@@ -34,7 +33,17 @@ pub struct MemoryState {
     pub watched_by: BTreeSet<Id>,
 }
 
-impl MemoryState {
+impl Memory {
+    /// A memory with so many cells, of which the first `stacked` form the stack.
+    pub(super) fn new(stacked: usize, cells: usize) -> Self {
+        let on_stack = |ix: usize| (ix < stacked).then(|| Cell::from(ix));
+        Self {
+            head: Head { cell: on_stack(0), tag: 0, writes: 0 },
+            next: (1..=cells).map(on_stack).collect(),
+            watched_by: BTreeSet::new(),
+        }
+    }
+
     /// The cells on the stack, from the top. In a cycle, the list ends at the first repeated cell.
     pub(super) fn stack(&self) -> Vec<Cell> {
         let mut stack = Vec::new();
@@ -52,54 +61,30 @@ impl MemoryState {
     }
 }
 
-/// The memory.
-#[derive(Clone, Debug)]
-pub struct Memory {
-    /// How many cells are on the stack at first.
-    pub(super) stacked: usize,
-    /// How many cells there are.
-    pub(super) cells: usize,
-    /// How a swap detects that the head has changed.
-    pub(super) guard: Guard,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
 impl Role for Memory {
-    type Commands = Commands;
-    type State = MemoryState;
-
-    /// The first cells form the initial stack.
-    fn on_start(&self, _: Id, _: Option<&()>, _: &mut Out<Commands>) -> MemoryState {
-        let on_stack = |ix: usize| (ix < self.stacked).then(|| Cell::from(ix));
-        MemoryState {
-            head: Head { cell: on_stack(0), tag: 0, writes: 0 },
-            next: (1..=self.cells).map(on_stack).collect(),
-            watched_by: BTreeSet::new(),
-        }
-    }
-
     /// Each access is one step.
-    fn on_msg(&self, _: Id, me: &mut MemoryState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let src = cx.sender();
         match msg {
             Msg::ReadHead => {
-                out.send(src, Msg::Head(me.head));
-                if self.guard == Guard::Watch {
-                    me.watched_by.insert(src);
+                cx.reply(Msg::Head(self.head));
+                if cx.params.guard == Guard::Watch {
+                    self.watched_by.insert(src);
                 }
             }
-            Msg::ReadNext(cell) => out.send(src, Msg::Next(me.next(cell))),
+            Msg::ReadNext(cell) => cx.reply(Msg::Next(self.next(cell))),
             Msg::Link { cell, next } => {
-                out.send(src, Msg::Linked);
-                if let Some(below) = me.next.get_mut(usize::from(cell.0)) {
+                cx.reply(Msg::Linked);
+                if let Some(below) = self.next.get_mut(usize::from(cell.0)) {
                     *below = next;
                 }
             }
             Msg::Swing { from, to } => {
-                let swung = self.is_same(me, src, from);
-                out.send(src, Msg::Swung(swung));
+                let swung = self.is_same(src, from, cx);
+                cx.reply(Msg::Swung(swung));
                 if swung {
-                    me.head = self.written(me.head, to);
-                    me.watched_by.clear();
+                    self.head = Self::written(self.head, to, cx);
+                    self.watched_by.clear();
                 }
             }
             Msg::Head(_) | Msg::Next(_) | Msg::Linked | Msg::Swung(_) => {}
@@ -108,34 +93,30 @@ impl Role for Memory {
 }
 
 impl Memory {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// Whether the head is unchanged since a client read it. Pointer and tag are compared together (Principles of
     /// Operation). With a watch, any write counts as a change.
-    fn is_same(&self, me: &MemoryState, client: Id, read: Head) -> bool {
-        let now = me.head;
-        if self.guard == Guard::Watch {
-            let is_watched = me.watched_by.contains(&client) || self.breaks(Deviation::WatchLate);
+    fn is_same(&self, client: Id, read: Head, cx: &Cx) -> bool {
+        let now = self.head;
+        if cx.params.guard == Guard::Watch {
+            let is_watched = self.watched_by.contains(&client) || cx.has(Deviation::WatchLate);
             return is_watched && now.cell == read.cell;
         }
-        if self.breaks(Deviation::CompareValue) {
+        if cx.has(Deviation::CompareValue) {
             return now.cell == read.cell;
         }
-        if self.breaks(Deviation::VersionRestarts) {
+        if cx.has(Deviation::VersionRestarts) {
             return now.cell.is_some() == read.cell.is_some() && now.tag == read.tag;
         }
         now.cell == read.cell && now.tag == read.tag
     }
 
     /// The head after a write, with a new tag.
-    fn written(&self, before: Head, cell: Option<Cell>) -> Head {
-        let tag = if self.guard == Guard::Watch {
+    fn written(before: Head, cell: Option<Cell>, cx: &Cx) -> Head {
+        let tag = if cx.params.guard == Guard::Watch {
             0
-        } else if self.breaks(Deviation::TagWraps) {
+        } else if cx.has(Deviation::TagWraps) {
             (before.tag + 1) % TAGS
-        } else if self.breaks(Deviation::VersionRestarts) && (before.cell.is_none() || cell.is_none()) {
+        } else if cx.has(Deviation::VersionRestarts) && (before.cell.is_none() || cell.is_none()) {
             0
         } else {
             before.tag + 1

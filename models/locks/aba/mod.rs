@@ -1,5 +1,10 @@
 //! The ABA problem: compare-and-swap on a value that changed and changed back.
 //!
+//! If a compare-and-swap succeeds, has nothing changed since the read?
+//!
+//! No. The stack is A, B. A client that pops reads the head A and the cell B below it. Another client pops both, and
+//! pushes A again. The swap from A to B succeeds, and B is on the stack while the other client owns it.
+//!
 //! Source: IBM, *System/370 Principles of Operation*, the appendix on multiprogramming with `COMPARE AND SWAP` and
 //! `COMPARE DOUBLE AND SWAP`; Treiber, "Systems Programming: Coping with Parallelism" (1986): a stack of cells whose
 //! head is swapped; Michael and Scott, "Simple, Fast, and Practical Non-Blocking and Blocking Concurrent Queue
@@ -30,14 +35,12 @@ mod client;
 mod memory;
 mod properties;
 
-use std::collections::BTreeSet;
-
-use quorate::model::{Cause, Environment, Facts, Gather, Hints, History, Step};
-use quorate::{Id, choice_param};
+use quorate::choice_param;
+use quorate::model::{Cause, Environment, Facts, Hints, History, Step};
 use serde::Serialize;
 
-pub use client::{Client, ClientState, Operation, Phase};
-pub use memory::{Head, Memory, MemoryState};
+pub use client::{Client, Operation, Phase};
+pub use memory::{Head, Memory};
 
 choice_param! {
     /// How a swap detects that the head has changed.
@@ -89,12 +92,54 @@ quorate::protocol! {
     /// The number of cells: first those on the stack, then those of each client.
     let cells: usize = params.stacked + params.clients * params.own;
 
-    role client: [Member; params.clients] = Member::Client(Client {
-        memory,
-        own: (params.stacked + index * params.own..).take(params.own).map(Cell::from).gather(),
-        operations: params.operations,
-    });
-    role memory: Member = Member::Memory(Memory { stacked: params.stacked, cells, guard: params.guard, deviations });
+    /// A cell of the stack.
+    #[derive(Copy)]
+    struct Cell(pub u8);
+
+    /// The messages: memory accesses and their results.
+    #[derive(Copy)]
+    enum Msg {
+        /// Reads the head.
+        ReadHead,
+        /// The head that was read.
+        Head(Head),
+        /// Reads the cell below this one.
+        ReadNext(Cell),
+        /// The cell below the one that was read.
+        Next(Option<Cell>),
+        /// Links a cell to another.
+        Link {
+            /// The cell.
+            cell: Cell,
+            /// The one below it.
+            next: Option<Cell>,
+        },
+        /// The cell was linked.
+        Linked,
+        /// Compare-and-swap: puts a cell on top if the head is unchanged.
+        Swing {
+            /// What was read.
+            from: Head,
+            /// The new top.
+            to: Option<Cell>,
+        },
+        /// Whether the swap succeeded.
+        Swung(bool),
+    }
+
+    /// The timers: a client's next operation.
+    #[derive(Copy)]
+    enum Timer {
+        /// Take the cell on top.
+        Pop,
+        /// Put this cell on top.
+        Push(Cell),
+    }
+
+    role client: [Client; params.clients] from Client::new(params, index);
+    role memory: Memory from Memory::new(params.stacked, cells);
+    tagged;
+    asymmetric;
     history Ledger;
     properties properties::all();
 
@@ -118,7 +163,7 @@ quorate::protocol! {
         lane {
             State::Memory(memory) => ("stack: {}", names(&memory.stack())),
             State::Client(client) if !client.has.is_empty() => ("owns {}", names(&client.has)),
-            State::Client(ClientState { phase: Phase::Preparing(_, head) | Phase::Swinging(_, head), .. }) =>
+            State::Client(Client { phase: Phase::Preparing(_, head) | Phase::Swinging(_, head), .. }) =>
                 ("saw head {}", name(head.cell)),
         }
         note {
@@ -146,78 +191,14 @@ quorate::protocol! {
     }
 }
 
-/// A cell of the stack.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub struct Cell(pub u8);
-
 impl From<usize> for Cell {
     fn from(ix: usize) -> Self {
         Self(u8::try_from(ix).unwrap_or(u8::MAX))
     }
 }
 
-/// The messages: memory accesses and their results.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Msg {
-    /// Reads the head.
-    ReadHead,
-    /// A fixed name.
-    Head(Head),
-    /// Reads the cell below this one.
-    ReadNext(Cell),
-    /// A fixed name.
-    Next(Option<Cell>),
-    /// Links a cell to another.
-    Link {
-        /// The cell.
-        cell: Cell,
-        /// The one below it.
-        next: Option<Cell>,
-    },
-    /// The cell was linked.
-    Linked,
-    /// Compare-and-swap: puts a cell on top if the head is unchanged.
-    Swing {
-        /// What was read.
-        from: Head,
-        /// The new top.
-        to: Option<Cell>,
-    },
-    /// Whether the swap succeeded.
-    Swung(bool),
-}
-
-/// The timers: a client's next operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Timer {
-    /// Take the cell on top.
-    Pop,
-    /// Put this cell on top.
-    Push(Cell),
-}
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Timer>;
-
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// A client that pops and pushes.
-        Client(Client),
-        /// The shared memory.
-        Memory(Memory),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// A client's state.
-        Client(ClientState),
-        /// The memory's state.
-        Memory(MemoryState),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Aba>;
 
 /// A swap that succeeded although the head was written after the read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
