@@ -2,8 +2,15 @@
 
 use std::borrow::Cow;
 
+use quorate::model::Params;
 use quorate::{Actor, Id, Out};
 use stateright::actor::Command;
+
+/// The default of each parameter, for the protocol that contains an actor.
+pub(super) fn default_params<P: Params>() -> P {
+    let values: Vec<_> = P::schema().iter().map(|parameter| parameter.domain.default_value()).collect();
+    P::from_values(&values)
+}
 
 pub(super) struct Node<A: Actor> {
     id: Id,

@@ -4,19 +4,18 @@ use std::fs::File;
 use std::io;
 use std::time::{Duration, Instant};
 
-use quorate::Id;
-use quorate::model::CountDown;
+use quorate::model::{CountDown, Deviations, Protocol};
 use serde::{Deserialize, Serialize};
 
 use super::client::Connection;
 use super::commands::{CALL, decode, encode};
 use super::server::Server;
 use crate::conform::clock::{Clock, TTL_TICKS};
-use crate::conform::node::Node;
+use crate::conform::node::{Node, default_params};
 use crate::conform::random::Random;
 use crate::conform::store::{Client, Replies, Store};
-use crate::locks::redis_lock::{Durability, Member, Msg, State, Storage, Timer};
-use crate::stores::redis::{Command, RedisServer, Reply, Request, Script, Value};
+use crate::locks::redis_lock::{Durability, Member, Msg, RedisLock, Sizes, State, Storage, Timer};
+use crate::stores::redis::{Command, Reply, Request, Script, Value};
 
 /// The append-only file of a new server, since Redis 7.
 const AOF: &str = "appendonlydir/appendonly.aof.1.incr.aof";
@@ -201,8 +200,14 @@ impl Store for Single {
     }
 
     fn open(&mut self, prefix: String) -> io::Result<Run> {
-        let server = RedisServer { durable: self.durability == Durability::Always, volatile: None, ttl: TTL_TICKS };
-        let model = Node::start(Id::from(Client::ALL.len()), Member::Store(server, self.durability));
+        let params = Sizes {
+            clients: Client::ALL.len(),
+            durability: self.durability,
+            ttl: TTL_TICKS.into(),
+            ..default_params()
+        };
+        let lock = RedisLock::new(params, Deviations::none()).map_err(io::Error::other)?;
+        let model = Node::start(lock.store, Member::new(&lock));
         let mut run = Run { prefix, model, connections: Vec::new() };
         run.count_down(0);
         run.connect(&self.server)?;

@@ -3,7 +3,7 @@
 use quorate::model::{Cause, Facts, Step};
 
 use super::ledger::Fact;
-use super::{ClientState, LOCK, Member, Msg, Outcome, State, Timer};
+use super::{Client, LOCK, Member, Msg, Outcome, State, Timer};
 use crate::locks::answers::{CallFact, Want};
 use crate::locks::ownership::{Grant, KeyChange};
 use crate::stores::redis::{Command, Reply, Script, extended};
@@ -64,16 +64,16 @@ pub(super) fn of_client(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
         facts.push(Fact::ReportsSuccess(Grant { client: step.node, round: before.round }));
     }
     of_calls(step, before, after, facts);
-    let stance = |client: Option<ClientState>| client.and_then(|client| Some((client.round, client.stance()?)));
+    let stance = |client: Option<Client>| client.and_then(|client| Some((client.round, client.stance()?)));
     if stance(before) != stance(after) {
         facts.push(Fact::Stance { client: step.node, now: stance(after) });
     }
 }
 
 /// Which calls of a client began and ended. One that is given up, or dies with its client, stays open.
-fn of_calls(step: &Step<'_, Member>, before: Option<ClientState>, after: Option<ClientState>, facts: &mut Facts<Fact>) {
+fn of_calls(step: &Step<'_, Member>, before: Option<Client>, after: Option<Client>, facts: &mut Facts<Fact>) {
     let Some(after) = after else { return };
-    let call = |client: ClientState| {
+    let call = |client: Client| {
         let grant = Grant { client: step.node, round: client.round };
         client.wants().map(|want| (grant, want))
     };
@@ -93,7 +93,7 @@ fn of_calls(step: &Step<'_, Member>, before: Option<ClientState>, after: Option<
     facts.extend(is.map(|(grant, want)| Fact::Call(CallFact::Asked(grant, want))));
 }
 
-fn client(state: Option<&State>) -> Option<ClientState> {
+fn client(state: Option<&State>) -> Option<Client> {
     match state {
         Some(State::Client(client)) => Some(*client),
         Some(State::Store(_) | State::Resource(_)) | None => None,

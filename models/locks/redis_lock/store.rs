@@ -1,48 +1,46 @@
 //! The store: Redis, which writes to its disk at once, some time later, or never.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
-use stateright::actor::model_timeout;
-
-use super::{Commands, Durability, Msg, Storage, Store, Timer};
-use crate::stores::redis::RedisStore;
+use super::{Cx, Durability, Msg, RedisLock, Role, Storage, Store, Timer};
 
 impl Role for Store {
-    type Commands = Commands;
-    type State = RedisStore;
-
-    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
-        match saved {
-            Some(Storage::Store(saved)) => self.server.recover(saved, out),
-            _ => self.server.on_start(None, out),
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Storage::Store(saved)) = cx.saved() {
+            *self = cx.protocol().redis.recover(saved, cx.out());
         }
     }
 
-    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Executes a command, and replies.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg
-            && let Some(after) = self.server.on_request(keys, src, request, out)
+            && let Some(after) = cx.protocol().redis.on_request(self, cx.sender(), request, cx.out())
         {
-            self.change(keys, after, out);
+            change(self, after, cx);
         }
     }
 
-    fn on_timeout(&self, _: Id, keys: &mut RedisStore, timer: &Timer, out: &mut Out<Commands>) {
-        if *timer == Timer::Sync {
-            out.save(Storage::Store(self.server.on_disk(keys)));
-        } else if let Timer::Expire(expire) = *timer
-            && let Some(after) = self.server.on_expire(keys, expire, out)
+    /// The store writes to disk, or a key expires.
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        if timer == Timer::Sync {
+            cx.save(Storage::Store(cx.redis.on_disk(self)));
+        } else if let Timer::Expire(expire) = timer
+            && let Some(after) = cx.protocol().redis.on_expire(self, expire, cx.out())
         {
-            self.change(keys, after, out);
+            change(self, after, cx);
+        }
+    }
+
+    /// With a `ttl`, keys expire by the clock.
+    fn on_tick(&mut self, lock: &RedisLock) {
+        if lock.params.ttl > 0 {
+            self.tick();
         }
     }
 }
 
-impl Store {
-    /// With `everysec`, the write to disk comes later.
-    fn change(&self, keys: &mut RedisStore, after: RedisStore, out: &mut Out<Commands>) {
-        if self.durability == Durability::EverySecond && self.server.on_disk(keys) != self.server.on_disk(&after) {
-            out.set_timer(Timer::Sync, model_timeout());
-        }
-        *keys = after;
+/// With `everysec`, the write to disk comes later.
+fn change(keys: &mut Store, after: Store, cx: &mut Cx) {
+    if cx.durability == Durability::EverySecond && cx.redis.on_disk(keys) != cx.redis.on_disk(&after) {
+        cx.set_timer(Timer::Sync);
     }
+    *keys = after;
 }
