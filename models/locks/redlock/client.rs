@@ -1,20 +1,17 @@
 //! A client: the algorithm, step by step.
 
-use std::time::Duration;
-
-use quorate::model::{Deviations, Ids, Role};
-use quorate::{Id, Out, Rename};
+use quorate::model::Ids;
+use quorate::{Id, Rename};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Commands, Deviation, LOCK, Msg, Sizes, Storage, Timer};
+use super::{Cx, Deviation, LOCK, Msg, Redlock, Role, Sizes, Storage, Timer};
+use crate::locks::clock::ticks;
 use crate::locks::fencing::{Write, Written};
 use crate::locks::properties::Stance;
 use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
-use crate::stores::ticks;
 
 /// The most ticks between a client's clock check and its write.
-const SENDING: u8 = 1;
+const SENDING: u64 = 1;
 
 /// The phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
@@ -69,7 +66,7 @@ pub enum End {
 
 /// The state of a client. A crash loses all of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub struct ClientState {
+pub struct Client {
     /// The current phase.
     pub phase: Phase,
     /// The round that it is in, or has ended if it is idle; from 1, 0 before the first.
@@ -88,7 +85,12 @@ pub struct ClientState {
     pub asked: u8,
 }
 
-impl ClientState {
+impl Client {
+    pub(super) fn new(params: &Sizes) -> Self {
+        let valid = (params.ttl - params.guard) as u8;
+        Self { phase: Phase::Idle, round: 0, since: valid, valid, extended: 0, asked: 0 }
+    }
+
     /// Whether it will ignore every future reply to this call.
     pub(super) fn ignores_replies_to(&self, asked: Call) -> bool {
         let is_over = match self.phase {
@@ -129,9 +131,39 @@ impl ClientState {
         };
         engaged.then_some(self.round)
     }
+}
 
-    /// Its clock ticks.
-    pub(super) fn tick(&mut self) {
+impl Role for Client {
+    /// Starts the client. After a crash, its old keys remain until they expire.
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Storage::Client(round)) = cx.saved() {
+            self.round = *round;
+        }
+        self.round_over(Phase::Failed, cx);
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        match msg {
+            Msg::Answer(answer) => self.answered(cx.sender(), answer, cx),
+            Msg::Written(Written { round, .. }) if self.phase == Phase::Writing && round == self.round => {
+                self.release(End::Done, cx);
+            }
+            Msg::Written(_) | Msg::Request(_) | Msg::Write(_) => {}
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Start => self.begin(cx),
+            Timer::Work => self.work(cx),
+            Timer::Send => self.write(cx),
+            Timer::NoReply => self.waited(cx),
+            Timer::Expire(_) => {}
+        }
+    }
+
+    /// Counts the ticks since it asked.
+    fn on_tick(&mut self, _: &Redlock) {
         self.since = (self.since + 1).min(self.valid);
         if matches!(self.phase, Phase::Extending { .. }) {
             self.asked = (self.asked + 1).min(self.valid);
@@ -139,75 +171,34 @@ impl ClientState {
     }
 }
 
-/// A client.
-#[derive(Clone, Debug)]
-pub struct Client {
-    pub(super) id: Id,
-    pub(super) masters: Vec<Id>,
-    pub(super) resource: Id,
-    pub(super) sizes: Sizes,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-type Output = Out<Commands>;
-
-impl Role for Client {
-    type Commands = Commands;
-    type State = ClientState;
-
-    /// Starts the client. After a crash, its old keys remain until they expire.
-    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Output) -> ClientState {
-        let round = if let Some(Storage::Client(round)) = saved { *round } else { 0 };
-        let valid = (self.sizes.ttl - self.sizes.guard) as u8;
-        let me = ClientState { phase: Phase::Failed, round, since: valid, valid, extended: 0, asked: 0 };
-        self.round_over(me, Phase::Failed, out)
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ClientState, src: Id, msg: Msg, out: &mut Output) {
-        *me = match msg {
-            Msg::Answer(answer) => self.answered(*me, src, answer, out).unwrap_or(*me),
-            Msg::Written(Written { round, .. }) if me.phase == Phase::Writing && round == me.round => {
-                self.release(*me, End::Done, out)
-            }
-            Msg::Written(_) | Msg::Request(_) | Msg::Write(_) => return,
-        };
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
-        *me = match timer {
-            Timer::Start => self.begin(*me, out),
-            Timer::Work => self.work(*me, out),
-            Timer::Send => self.write(*me, out),
-            Timer::NoReply => self.waited(*me, out).unwrap_or(*me),
-            Timer::Expire(_) => return,
-        };
-    }
-}
-
+/// The rules. The steps are those of "The Redlock Algorithm".
 impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    fn answered(&self, me: ClientState, src: Id, answer: Answer, out: &mut Output) -> Option<ClientState> {
-        if answer.call != call(&me) || !self.masters.contains(&src) {
-            return None;
+    /// Collects the replies of the servers, until all have replied.
+    fn answered(&mut self, src: Id, answer: Answer, cx: &mut Cx) {
+        if answer.call != call(self) || !cx.master.contains(&src) {
+            return;
         }
-        match me.phase {
+        match self.phase {
             Phase::Asking { granted, refused } => {
-                let (granted, refused) = sorted(granted, refused, src, answer.reply)?;
-                let me = ClientState { phase: Phase::Asking { granted, refused }, ..me };
-                Some(if self.is_all(granted.union(refused)) { self.counted(me, granted, out) } else { me })
+                let Some((granted, refused)) = sorted(granted, refused, src, answer.reply) else { return };
+                self.phase = Phase::Asking { granted, refused };
+                if Self::is_all(granted.union(refused), cx) {
+                    self.counted(granted, cx);
+                }
             }
             Phase::Extending { granted, refused } => {
-                let (granted, refused) = sorted(granted, refused, src, answer.reply)?;
-                let me = ClientState { phase: Phase::Extending { granted, refused }, ..me };
-                Some(if self.is_all(granted.union(refused)) { self.extended(me, granted, out) } else { me })
+                let Some((granted, refused)) = sorted(granted, refused, src, answer.reply) else { return };
+                self.phase = Phase::Extending { granted, refused };
+                if Self::is_all(granted.union(refused), cx) {
+                    self.extended(granted, cx);
+                }
             }
             Phase::Releasing { replied, end } => {
                 let replied = replied.with(src);
-                let me = ClientState { phase: Phase::Releasing { replied, end }, ..me };
-                Some(if self.is_all(replied) { self.released(me, end, out) } else { me })
+                self.phase = Phase::Releasing { replied, end };
+                if Self::is_all(replied, cx) {
+                    self.released(end, cx);
+                }
             }
             Phase::Idle
             | Phase::Holding
@@ -215,177 +206,180 @@ impl Client {
             | Phase::Writing
             | Phase::Done
             | Phase::GaveUp
-            | Phase::Failed => None,
+            | Phase::Failed => {}
         }
     }
 
     /// Steps 1 and 2: it notes the time, and asks all servers with one new token.
-    fn begin(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let round = me.round + 1;
-        let me =
-            ClientState { phase: Phase::Asking { granted: Ids::EMPTY, refused: Ids::EMPTY }, round, since: 0, ..me };
-        out.save(Storage::Client(round));
+    fn begin(&mut self, cx: &mut Cx) {
+        self.phase = Phase::Asking { granted: Ids::EMPTY, refused: Ids::EMPTY };
+        self.round += 1;
+        self.since = 0;
+        cx.save(Storage::Client(self.round));
         let key = LOCK;
-        let value = self.token(&me);
-        let command = if self.sizes.keys_end && !self.breaks(Deviation::NoTtl) {
+        let value = self.token(cx);
+        let command = if cx.params.keys_end && !cx.has(Deviation::NoTtl) {
             Command::SetNxPx { key, value }
         } else {
             Command::SetNx { key, value }
         };
-        self.send_to_all(&me, command, out);
-        me
+        self.send_to_all(command, cx);
     }
 
     /// Steps 3 and 4: it holds the lock if a majority has set the key within the validity time. Step 5: otherwise it
     /// releases its keys.
-    fn counted(&self, me: ClientState, granted: Ids, out: &mut Output) -> ClientState {
-        out.cancel_timer(Timer::NoReply);
-        let since = if !self.breaks(Deviation::FromMajority) { me.since } else { 0 };
-        if granted.len() < self.quorum() || since == me.valid {
-            return self.take_back(me, granted, out);
+    fn counted(&mut self, granted: Ids, cx: &mut Cx) {
+        cx.cancel_timer(Timer::NoReply);
+        let since = if !cx.has(Deviation::FromMajority) { self.since } else { 0 };
+        if granted.len() < Self::quorum(cx) || since == self.valid {
+            return self.take_back(granted, cx);
         }
-        out.set_timer(Timer::Work, model_timeout());
-        ClientState { phase: Phase::Holding, since, ..me }
+        cx.set_timer(Timer::Work);
+        self.phase = Phase::Holding;
+        self.since = since;
     }
 
     /// The request times out, so that a crashed server does not block the client (step 2).
-    fn waited(&self, me: ClientState, out: &mut Output) -> Option<ClientState> {
-        match me.phase {
-            Phase::Asking { granted, .. } => Some(self.counted(me, granted, out)),
-            Phase::Extending { granted, .. } => Some(self.extended(me, granted, out)),
-            Phase::Releasing { end, .. } => Some(self.released(me, end, out)),
+    fn waited(&mut self, cx: &mut Cx) {
+        match self.phase {
+            Phase::Asking { granted, .. } => self.counted(granted, cx),
+            Phase::Extending { granted, .. } => self.extended(granted, cx),
+            Phase::Releasing { end, .. } => self.released(end, cx),
             Phase::Idle
             | Phase::Holding
             | Phase::Sending
             | Phase::Writing
             | Phase::Done
             | Phase::GaveUp
-            | Phase::Failed => None,
+            | Phase::Failed => {}
         }
     }
 
     /// "Making the algorithm more reliable": a client that needs more time asks all servers to renew its key.
-    fn extend(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let me = ClientState { phase: Phase::Extending { granted: Ids::EMPTY, refused: Ids::EMPTY }, asked: 0, ..me };
+    fn extend(&mut self, cx: &mut Cx) {
+        self.phase = Phase::Extending { granted: Ids::EMPTY, refused: Ids::EMPTY };
+        self.asked = 0;
         let key = LOCK;
-        let value = self.token(&me);
-        let script = if self.sizes.extend_or_set {
-            Script::ExpireOrSet { key, value, expires: !self.breaks(Deviation::RestoreWithoutTtl) }
+        let value = self.token(cx);
+        let script = if cx.params.extend_or_set {
+            Script::ExpireOrSet { key, value, expires: !cx.has(Deviation::RestoreWithoutTtl) }
         } else {
             Script::CompareAndExpire { key, value }
         };
-        self.send_to_all(&me, Command::Eval(script), out);
-        me
+        self.send_to_all(Command::Eval(script), cx);
     }
 
     /// The lock is extended if a majority renews the key within the old validity time. The new one counts from the
     /// request. Otherwise the client releases its keys.
-    fn extended(&self, me: ClientState, granted: Ids, out: &mut Output) -> ClientState {
-        out.cancel_timer(Timer::NoReply);
-        let is_extended = granted.len() >= self.quorum() && me.since < me.valid;
-        if !is_extended && !self.breaks(Deviation::ExtendUnchecked) {
-            return self.release(me, End::TooLate, out);
+    fn extended(&mut self, granted: Ids, cx: &mut Cx) {
+        cx.cancel_timer(Timer::NoReply);
+        let is_extended = granted.len() >= Self::quorum(cx) && self.since < self.valid;
+        if !is_extended && !cx.has(Deviation::ExtendUnchecked) {
+            return self.release(End::TooLate, cx);
         }
-        out.set_timer(Timer::Work, model_timeout());
-        ClientState { phase: Phase::Holding, since: me.asked, extended: me.extended + 1, asked: 0, ..me }
+        cx.set_timer(Timer::Work);
+        self.phase = Phase::Holding;
+        self.since = self.asked;
+        self.extended += 1;
+        self.asked = 0;
     }
 
-    fn quorum(&self) -> usize {
-        let half = self.masters.len() / 2;
-        if !self.breaks(Deviation::HalfQuorum) { half + 1 } else { half }
+    fn quorum(cx: &Cx) -> usize {
+        let half = cx.master.len() / 2;
+        if !cx.has(Deviation::HalfQuorum) { half + 1 } else { half }
     }
 
     /// The caller extends the lock, finishes or writes, if the lock is still valid on its clock.
-    fn work(&self, me: ClientState, out: &mut Output) -> ClientState {
-        if usize::from(me.extended) < self.sizes.extensions && me.since < me.valid {
-            return self.extend(me, out);
+    fn work(&mut self, cx: &mut Cx) {
+        if usize::from(self.extended) < cx.params.extensions && self.since < self.valid {
+            return self.extend(cx);
         }
-        if !self.sizes.writes {
-            return self.release(me, End::Done, out);
+        if !cx.params.writes {
+            return self.release(End::Done, cx);
         }
-        if me.since == me.valid {
-            return self.release(me, End::TooLate, out);
+        if self.since == self.valid {
+            return self.release(End::TooLate, cx);
         }
-        out.set_timer(Timer::Send, Duration::ZERO..ticks(SENDING).end);
-        ClientState { phase: Phase::Sending, ..me }
+        cx.set_timer_ms(Timer::Send, 0..=SENDING);
+        self.phase = Phase::Sending;
     }
 
     /// Writes without a fencing token, and waits for the acknowledgement.
-    fn write(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let write = Write { round: me.round, again: 0, token: 0, grant: 0 };
-        out.send(self.resource, Msg::Write(write));
-        ClientState { phase: Phase::Writing, ..me }
+    fn write(&mut self, cx: &mut Cx) {
+        let write = Write { round: self.round, again: 0, token: 0, grant: 0 };
+        cx.send(cx.resource, Msg::Write(write));
+        self.phase = Phase::Writing;
     }
 
     /// Step 5: it has not got the lock, and releases the key on all servers, "even the instances it believed it was not
     /// able to lock".
-    fn take_back(&self, me: ClientState, granted: Ids, out: &mut Output) -> ClientState {
-        if !self.breaks(Deviation::ReleaseToConfirmedOnly) {
-            return self.release(me, End::GaveUp, out);
+    fn take_back(&mut self, granted: Ids, cx: &mut Cx) {
+        if !cx.has(Deviation::ReleaseToConfirmedOnly) {
+            return self.release(End::GaveUp, cx);
         }
-        let confirmed: Vec<Id> = self.masters.iter().copied().filter(|master| granted.contains(*master)).collect();
-        self.release_on(&confirmed, me, End::GaveUp, out)
+        let confirmed: Vec<Id> = cx.master.iter().copied().filter(|master| granted.contains(*master)).collect();
+        self.release_on(&confirmed, End::GaveUp, cx);
     }
 
     /// Releases the key on all servers, including those that have not replied.
-    fn release(&self, me: ClientState, end: End, out: &mut Output) -> ClientState {
-        self.release_on(&self.masters, me, end, out)
+    fn release(&mut self, end: End, cx: &mut Cx) {
+        self.release_on(cx.master, end, cx);
     }
 
-    fn release_on(&self, masters: &[Id], me: ClientState, end: End, out: &mut Output) -> ClientState {
+    fn release_on(&mut self, masters: &[Id], end: End, cx: &mut Cx) {
         // It does not wait for servers to which it sent no release.
-        let replied = self.masters.iter().copied().filter(|master| !masters.contains(master)).collect();
-        let phase = Phase::Releasing { replied, end };
-        let me = ClientState { phase, since: me.valid, extended: 0, asked: 0, ..me };
-        if self.is_all(replied) {
-            return self.released(me, end, out);
+        let replied = cx.master.iter().copied().filter(|master| !masters.contains(master)).collect();
+        self.phase = Phase::Releasing { replied, end };
+        self.since = self.valid;
+        self.extended = 0;
+        self.asked = 0;
+        if Self::is_all(replied, cx) {
+            return self.released(end, cx);
         }
-        let script = Script::CompareAndDelete { key: LOCK, value: self.token(&me) };
-        self.send_to(masters, &me, Command::Eval(script), out);
-        me
+        let script = Script::CompareAndDelete { key: LOCK, value: self.token(cx) };
+        self.send_to(masters, Command::Eval(script), cx);
     }
 
-    fn released(&self, me: ClientState, end: End, out: &mut Output) -> ClientState {
-        out.cancel_timer(Timer::NoReply);
+    fn released(&mut self, end: End, cx: &mut Cx) {
+        cx.cancel_timer(Timer::NoReply);
         let phase = match end {
             End::Done => Phase::Done,
             End::GaveUp => Phase::GaveUp,
             End::TooLate => Phase::Failed,
         };
-        self.round_over(me, phase, out)
+        self.round_over(phase, cx);
     }
 
     /// Ends a round.
-    fn round_over(&self, me: ClientState, phase: Phase, out: &mut Output) -> ClientState {
-        let me = ClientState { phase, since: me.valid, ..me };
-        if usize::from(me.round) == self.sizes.rounds {
-            return me;
+    fn round_over(&mut self, phase: Phase, cx: &mut Cx) {
+        self.phase = phase;
+        self.since = self.valid;
+        if usize::from(self.round) == cx.params.rounds {
+            return;
         }
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, ..me }
+        cx.set_timer(Timer::Start);
+        self.phase = Phase::Idle;
     }
 
-    fn is_all(&self, replied: Ids) -> bool {
-        replied.len() == self.masters.len()
+    fn is_all(replied: Ids, cx: &Cx) -> bool {
+        replied.len() == cx.master.len()
     }
 
-    fn send_to_all(&self, me: &ClientState, command: Command, out: &mut Output) {
-        self.send_to(&self.masters, me, command, out);
+    fn send_to_all(&self, command: Command, cx: &mut Cx) {
+        self.send_to(cx.master, command, cx);
     }
 
-    fn send_to(&self, masters: &[Id], me: &ClientState, command: Command, out: &mut Output) {
-        for master in masters {
-            out.send(*master, Msg::Request(Request { call: call(me), command }));
-        }
-        if self.sizes.impatient {
-            out.set_timer(Timer::NoReply, ticks(me.valid));
+    fn send_to(&self, masters: &[Id], command: Command, cx: &mut Cx) {
+        cx.broadcast(masters, Msg::Request(Request { call: call(self), command }));
+        if cx.params.impatient {
+            cx.set_timer_ms(Timer::NoReply, ticks(self.valid.into()));
         }
     }
 
     /// The value of the key, which identifies its owner.
-    fn token(&self, me: &ClientState) -> Value {
-        if !self.breaks(Deviation::ConstantToken) {
-            Value::Token { client: self.id, round: me.round }
+    fn token(&self, cx: &Cx) -> Value {
+        if !cx.has(Deviation::ConstantToken) {
+            Value::Token { client: cx.id(), round: self.round }
         } else {
             Value::Number(1)
         }
@@ -402,7 +396,7 @@ fn sorted(granted: Ids, refused: Ids, src: Id, reply: Reply) -> Option<(Ids, Ids
 }
 
 /// The attempt distinguishes acquire, extend and release.
-fn call(me: &ClientState) -> Call {
+fn call(me: &Client) -> Call {
     let attempt = match me.phase {
         Phase::Releasing { .. } => 0,
         Phase::Extending { .. } => 2 + me.extended,

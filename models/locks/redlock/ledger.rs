@@ -6,7 +6,7 @@ use quorate::model::{Cause, Facts, History, Step};
 use quorate::{Id, Rename};
 use serde::Serialize;
 
-use super::{ClientState, LOCK, Member, Msg, State, Storage, Timer};
+use super::{Client, LOCK, Member, Msg, State, Storage, Timer};
 use crate::locks::fencing::Grants;
 use crate::locks::ownership::Grant;
 use crate::locks::properties::Stance;
@@ -155,11 +155,11 @@ fn of_client(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     };
     let before = client(step.before);
     let after = client(step.after);
-    let engaged = |client: Option<ClientState>| client.and_then(|client| client.engaged());
+    let engaged = |client: Option<Client>| client.and_then(|client| client.engaged());
     if engaged(before) != engaged(after) {
         facts.push(Fact::Engaged { client: step.node, round: engaged(after) });
     }
-    let believes = |client: &ClientState| client.stance() == Stance::Believes;
+    let believes = |client: &Client| client.stance() == Stance::Believes;
     if let Some(after) = after.filter(believes)
         && !before.as_ref().is_some_and(believes)
     {

@@ -1,5 +1,11 @@
 //! Redlock: a lock on a majority of independent Redis servers.
 //!
+//! Can a lock survive the loss of a Redis server, without replication?
+//!
+//! A client sets the key with its token on three servers. Two accept it, so it holds the lock. A second client gets
+//! only the third, and deletes its key again. Any two majorities share a server, so the lock excludes as long as no
+//! server loses the key early.
+//!
 //! Source: redis.io, [*Distributed Locks with Redis*], "The Redlock Algorithm"; against it Kleppmann, "[How to do
 //! distributed locking]" (2016); for it Sanfilippo, "Is Redlock safe?" (2016).
 //!
@@ -9,7 +15,7 @@
 //! | `ledger` | the history |
 //! | `properties` | the properties and the assumptions |
 //!
-//! They disagree about timing assumptions. Each check states its own:
+//! The sources disagree about timing assumptions. Each check states its own:
 //!
 //! - In asynchronous time a key may expire at any moment: a pause, a delay or a clock that jumps has outlasted its time
 //!   to live. Then two clients have a majority each. The assumption `ttl-outlasts-owners` rules it out.
@@ -35,14 +41,13 @@ mod client;
 mod ledger;
 mod properties;
 
-use quorate::model::{Assumption, CountDown, Countdown, Environment, Facts, Hints, Node, Role, Step};
-use quorate::{Envelope, Id, Out, Rename};
-use serde::Serialize;
+use quorate::Envelope;
+use quorate::model::{Assumption, CountDown, Countdown, Environment, Facts, Hints, Node, Step};
 
-pub use client::{Client, ClientState, Phase};
+pub use client::{Client, Phase};
 pub use ledger::{Fact, Ledger};
 
-use super::fencing::{Fence, Fenced, Resource, ResourceOf, Write, Written};
+use super::fencing::{self, Fence, Write, Written};
 use crate::stores::redis::{Answer, Expire, Key, RedisServer, RedisStore, Request};
 
 /// The key of the lock, on each server.
@@ -109,11 +114,56 @@ quorate::protocol! {
     require params.guard < params.ttl,
         "`guard` is {}, but must be less than `ttl`, which is {}", params.guard, params.ttl;
 
-    role client: [Member; params.clients] =
-        Member::Client(Client { id, masters: master.to_vec(), resource, sizes: params.clone(), deviations });
-    role master: [Member; params.masters] =
-        Member::Master(RedisServer { durable: params.durable, volatile: None, ttl: params.ttl as u8 });
-    role resource: Member = Member::Resource(Resource { fencing: false });
+    /// The messages.
+    #[derive(Copy)]
+    enum Msg {
+        /// A command, to a server.
+        Request(Request),
+        /// Its reply, to the client.
+        Answer(Answer),
+        /// A write, to the resource.
+        Write(Write),
+        /// The result of a write, to the client.
+        Written(Written),
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The caller wants the lock.
+        Start,
+        /// The caller is done, or checks its clock before it writes.
+        Work,
+        /// The write is sent: at most a tick after the clock check, unless the client was paused.
+        Send,
+        /// A request times out.
+        NoReply,
+        /// A key expires.
+        Expire(Expire),
+    }
+
+    /// What survives a crash.
+    enum Storage {
+        /// A client's round, which keeps its tokens unique across crashes. Real clients use random tokens.
+        Client(u8),
+        /// A server's append-only file.
+        Master(RedisStore),
+        /// The resource's state.
+        Resource(Fence),
+    }
+
+    /// The keys of a server.
+    type Master = RedisStore;
+    /// The state of the resource.
+    type Resource = Fence;
+
+    let redis: RedisServer = RedisServer { durable: params.durable, volatile: None, ttl: params.ttl as u8 };
+
+    role client: [Client; params.clients] from Client::new(params);
+    role master: [Master; params.masters] from Master::default();
+    role resource: Resource from Fence::default();
+    storage Storage;
+    tagged;
     // Servers are interchangeable, and so are clients.
     symmetric client, master;
     history Ledger;
@@ -145,27 +195,14 @@ quorate::protocol! {
             ledger::observe(step, facts);
         }
 
-        /// A client counts the ticks of its clock since it began to ask.
-        fn tick_clock(&self, _: Id, state: &mut State) {
-            if let State::Client(client) = state {
-                client.tick();
-            }
-        }
-
-        /// The time of a saved key also passes while its server is down.
         fn expires_on_access(&self, id: Id) -> bool {
             self.master.contains(&id)
         }
 
+        /// The time of a saved key also passes while its server is down.
         fn countdown(&self, id: Id) -> Countdown {
             let saves_deadlines = self.master.contains(&id) && self.params.durable;
             if saves_deadlines { Countdown::ForRestarts } else { Countdown::Never }
-        }
-
-        fn count_down_state(&self, state: &mut State, ms: u32) {
-            if let State::Master(keys) = state {
-                keys.count_down(ms);
-            }
         }
 
         fn count_down_storage(&self, storage: &mut Storage, ms: u32) {
@@ -212,19 +249,6 @@ quorate::protocol! {
     }
 }
 
-/// The messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
-pub enum Msg {
-    /// A command, to a server.
-    Request(Request),
-    /// Its reply, to the client.
-    Answer(Answer),
-    /// A write, to the resource.
-    Write(Write),
-    /// The result of a write, to the client.
-    Written(Written),
-}
-
 impl From<Answer> for Msg {
     fn from(answer: Answer) -> Self {
         Self::Answer(answer)
@@ -237,36 +261,10 @@ impl From<Written> for Msg {
     }
 }
 
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
-pub enum Timer {
-    /// The caller wants the lock.
-    Start,
-    /// The caller is done, or checks its clock before it writes.
-    Work,
-    /// The write is sent: at most a tick after the clock check, unless the client was paused.
-    Send,
-    /// A request times out.
-    NoReply,
-    /// A key expires.
-    Expire(Expire),
-}
-
 impl From<Expire> for Timer {
     fn from(expire: Expire) -> Self {
         Self::Expire(expire)
     }
-}
-
-/// What survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub enum Storage {
-    /// A client's round, which keeps its tokens unique across crashes. Real clients use random tokens.
-    Client(u8),
-    /// A server's append-only file.
-    Master(RedisStore),
-    /// The resource's state.
-    Resource(Fence),
 }
 
 impl From<RedisStore> for Storage {
@@ -281,70 +279,48 @@ impl From<Fence> for Storage {
     }
 }
 
-/// What the roles have in common.
-type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
-
-impl Fenced for Commands {
-    fn write(msg: Msg) -> Option<Write> {
-        if let Msg::Write(write) = msg { Some(write) } else { None }
+impl Role for Resource {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Storage::Resource(fence)) = cx.saved() {
+            *self = *fence;
+        }
     }
 
-    fn fence(saved: &Storage) -> Option<Fence> {
-        if let Storage::Resource(fence) = saved { Some(*fence) } else { None }
+    /// Accepts every write: a random token has no order that it could check.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Msg::Write(write) = msg else { return };
+        let rule = fencing::Resource { fencing: false };
+        *self = rule.write(*self, cx.sender(), write, cx.out()).unwrap_or(*self);
     }
 }
-
-/// The role of a server.
-struct Master(RedisServer);
 
 impl Role for Master {
-    type Commands = Commands;
-    type State = RedisStore;
-
-    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
-        self.0.on_start(if let Some(Storage::Master(keys)) = saved { Some(keys) } else { None }, out)
+    fn on_start(&mut self, cx: &mut Cx) {
+        let saved = if let Some(Storage::Master(keys)) = cx.saved() { Some(keys) } else { None };
+        *self = cx.protocol().redis.on_start(saved, cx.out());
     }
 
-    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Executes a command, and replies.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg
-            && let Some(after) = self.0.on_request(keys, src, request, out)
+            && let Some(after) = cx.protocol().redis.on_request(self, cx.sender(), request, cx.out())
         {
-            *keys = after;
+            *self = after;
         }
     }
 
-    fn on_timeout(&self, _: Id, keys: &mut RedisStore, timer: &Timer, out: &mut Out<Commands>) {
-        if let Timer::Expire(expire) = *timer
-            && let Some(after) = self.0.on_expire(keys, expire, out)
+    /// A key expires.
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        if let Timer::Expire(expire) = timer
+            && let Some(after) = cx.protocol().redis.on_expire(self, expire, cx.out())
         {
-            *keys = after;
+            *self = after;
         }
     }
 }
 
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// A caller with its client library.
-        Client(Client),
-        /// One of the servers.
-        Master(RedisServer) => |server| Master(*server),
-        /// What the lock protects.
-        Resource(Resource) => |resource| ResourceOf::<Commands>::new(*resource),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-    pub enum State {
-        /// A client's state.
-        Client(ClientState),
-        /// A server's state.
-        Master(RedisStore),
-        /// The resource's state.
-        Resource(Fence),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Redlock>;
 
 #[cfg(test)]
 mod tests {
