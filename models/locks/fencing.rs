@@ -10,9 +10,8 @@
 //! [How to do distributed locking]: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
 
 use std::collections::BTreeSet;
-use std::marker::PhantomData;
 
-use quorate::model::{History, Role, WriteAhead};
+use quorate::model::{History, WriteAhead};
 use quorate::{Actor, Id, Out, Rename};
 use serde::Serialize;
 
@@ -77,37 +76,6 @@ impl Resource {
             out.save_before_sending(after.into());
             after
         })
-    }
-}
-
-/// The commands of a protocol that has the resource.
-pub(super) trait Fenced: Actor<Msg: From<Written>, Storage: From<Fence>> {
-    /// The write in a message.
-    fn write(msg: Self::Msg) -> Option<Write>;
-
-    /// The fence in the resource's storage.
-    fn fence(saved: &Self::Storage) -> Option<Fence>;
-}
-
-/// The resource as a role of the protocol with these commands.
-pub(super) struct ResourceOf<Commands>(Resource, PhantomData<Commands>);
-
-impl<Commands> ResourceOf<Commands> {
-    pub(super) fn new(resource: Resource) -> Self {
-        Self(resource, PhantomData)
-    }
-}
-
-impl<Commands: Fenced> Role for ResourceOf<Commands> {
-    type Commands = Commands;
-    type State = Fence;
-
-    fn on_start(&self, _: Id, saved: Option<&Commands::Storage>, _: &mut Out<Commands>) -> Fence {
-        saved.and_then(Commands::fence).unwrap_or_default()
-    }
-
-    fn on_msg(&self, _: Id, fence: &mut Fence, src: Id, msg: Commands::Msg, out: &mut Out<Commands>) {
-        *fence = Commands::write(msg).and_then(|write| self.0.write(*fence, src, write, out)).unwrap_or(*fence);
     }
 }
 

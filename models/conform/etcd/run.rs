@@ -2,7 +2,7 @@
 
 use std::io;
 
-use quorate::Id;
+use quorate::model::{Deviations, Protocol};
 use serde_json::{Value, json};
 
 use super::client::{Connection, NOT_FOUND, Stream, integer, list};
@@ -10,12 +10,11 @@ use super::cluster::Cluster;
 use super::commands::{Command, Name, Op};
 use super::names::{Names, Revision, model_key, model_lease};
 use crate::conform::clock::TTL_TICKS;
-use crate::conform::node::Node;
+use crate::conform::node::{Node, default_params};
 use crate::conform::quorum::{ELECTION_TICKS, Event};
 use crate::conform::store::Replies;
-use crate::locks::etcd::{Member, Msg, State};
-use crate::stores::Numbering;
-use crate::stores::etcd::{Ask, Call, Compare, EtcdServer, Reply, Request};
+use crate::locks::etcd::{EtcdLock, Member, Msg, Sizes, State};
+use crate::stores::etcd::{Ask, Call, Compare, Reply, Request};
 
 pub(super) struct Run {
     names: Names,
@@ -36,8 +35,17 @@ struct Watch {
 
 impl Run {
     pub(super) fn new(prefix: String, connection: Connection) -> Self {
-        let server = EtcdServer { ttl: TTL_TICKS, ends_leases: true, has_heartbeat: true };
-        let model = Node::start(Id::from(1), Member::Cluster(server, Numbering::default()));
+        // With keep-alives, the cluster counts the ticks in which its leader does not run.
+        let params = Sizes {
+            clients: 1,
+            ttl: TTL_TICKS.into(),
+            leases_end: true,
+            elections: true,
+            keep_alive: 1,
+            ..default_params()
+        };
+        let lock = EtcdLock::new(params, Deviations::none()).expect("the parameters are valid");
+        let model = Node::start(lock.cluster, Member::new(&lock));
         Self {
             names: Names { prefix, leases: Vec::new(), writes: Vec::new() },
             connection,

@@ -1,43 +1,49 @@
 //! The cluster: etcd as one node, which replies only after a majority has written to disk.
 
-use quorate::model::{Role, WriteAhead};
-use quorate::{Id, Out};
-
-use super::{Cluster, Commands, Msg, Storage, Timer};
+use super::{Cluster, Cx, EtcdLock, Msg, Role, Storage, Timer};
 use crate::stores::etcd::Keys;
 
 impl Role for Cluster {
-    type Commands = Commands;
-    type State = Keys;
-
-    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> Keys {
-        if let Some(Storage::Cluster(saved)) = saved {
-            return self.server.restart(saved, out);
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Storage::Cluster(saved)) = cx.saved() {
+            *self = cx.server().restart(saved, cx.out());
+        } else {
+            cx.server().on_start(cx.out());
         }
-        self.server.on_start(out);
-        Keys { numbering: self.numbering, ..Keys::default() }
     }
 
-    fn on_msg(&self, _: Id, keys: &mut Keys, _: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Executes a request, and replies.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg {
-            *keys = replicated(keys, self.server.on_request(keys, &request, out), out);
+            let after = cx.server().on_request(self, &request, cx.out());
+            replicate(self, after, cx);
         }
     }
 
-    fn on_timeout(&self, _: Id, keys: &mut Keys, timer: &Timer, out: &mut Out<Commands>) {
-        match *timer {
-            Timer::LeaseOver(over) => *keys = replicated(keys, self.server.on_lease_over(keys, over, out), out),
-            Timer::Heartbeat(_) => *keys = self.server.on_heartbeat(keys, out),
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::LeaseOver(over) => {
+                let after = cx.server().on_lease_over(self, over, cx.out());
+                replicate(self, after, cx);
+            }
+            Timer::Heartbeat(_) => *self = cx.server().on_heartbeat(self, cx.out()),
             _ => {}
+        }
+    }
+
+    /// Counts the ticks in which its leader does not run.
+    fn on_tick(&mut self, lock: &EtcdLock) {
+        if lock.server().has_heartbeat {
+            self.tick();
         }
     }
 }
 
 /// Saves a change before its reply is sent.
-fn replicated(before: &Keys, after: Keys, out: &mut Out<Commands>) -> Keys {
+fn replicate(keys: &mut Keys, after: Keys, cx: &mut Cx) {
     let saved = Keys { idle_ticks: 0, ..after.clone() };
-    if saved != (Keys { idle_ticks: 0, ..before.clone() }) {
-        out.save_before_sending(Storage::Cluster(saved));
+    if saved != (Keys { idle_ticks: 0, ..keys.clone() }) {
+        cx.save_before_sending(Storage::Cluster(saved));
     }
-    after
+    *keys = after;
 }
