@@ -50,7 +50,7 @@ pub use aba::Aba;
 pub(crate) use advisory::AdvisoryLock;
 pub use election::LeaseElection;
 pub use etcd::EtcdLock;
-pub use failover::{ExpiringFailover, RedisFailover};
+pub use failover::RedisFailover;
 pub use fair::FairLock;
 pub(crate) use job_queue::JobQueue;
 pub use lease::LeaseLock;

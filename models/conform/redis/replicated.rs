@@ -247,6 +247,7 @@ impl Store for Replicated {
             prefers: self.priorities == Priorities::PreferFirst,
             reaches_all: false,
             answers: false,
+            keys_end: false,
         };
         let roster = RedisFailover::new(params, Deviations::none()).map_err(io::Error::other)?.roster();
         let members = roster.members().iter().enumerate();

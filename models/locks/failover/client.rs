@@ -1,11 +1,9 @@
 //! A client: it sets the key, and optionally waits for replicas.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Commands, Deviation, LOCK, Msg, Timer};
+use super::{Cx, Deviation, LOCK, Msg, Role, Timer};
 use crate::locks::properties::Stance;
 use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
 
@@ -33,7 +31,7 @@ pub enum Phase {
 
 /// The state of a client. A crash loses all of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
+pub struct Client {
     /// The current phase.
     pub phase: Phase,
     /// The round that it is in, or has ended if it is idle; from 1, 0 before the first.
@@ -42,7 +40,7 @@ pub struct ClientState {
     pub primary: Id,
 }
 
-impl ClientState {
+impl Client {
     /// Its relation to the lock.
     pub fn stance(&self) -> Stance {
         match self.phase {
@@ -55,129 +53,113 @@ impl ClientState {
     }
 }
 
-/// A client.
-#[derive(Clone, Debug)]
-pub struct Client {
-    pub(super) id: Id,
-    pub(super) primary: Id,
-    pub(super) wait: usize,
-    pub(super) rounds: usize,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-type Output = Out<Commands>;
-
 impl Role for Client {
-    type Commands = Commands;
-    type State = ClientState;
-
-    fn on_start(&self, _: Id, _: Option<&u8>, out: &mut Output) -> ClientState {
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, round: 0, primary: self.primary }
+    fn on_start(&mut self, cx: &mut Cx) {
+        cx.set_timer(Timer::Start);
     }
 
-    fn on_msg(&self, _: Id, me: &mut ClientState, src: Id, msg: Msg, out: &mut Output) {
-        *me = match (me.phase, msg) {
-            (_, Msg::Serving) => self.reconnect(ClientState { primary: src, ..*me }, out),
-            _ if src != me.primary => return,
-            (Phase::Asking, Msg::Answer(Answer { call, reply })) if call == asked(me) => match reply {
-                Reply::Ok => self.granted(*me, out),
-                _ => self.round_over(*me, Phase::GaveUp, out),
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let src = cx.sender();
+        match (self.phase, msg) {
+            (_, Msg::Serving) => {
+                self.primary = src;
+                self.reconnect(cx);
+            }
+            _ if src != self.primary => {}
+            (Phase::Asking, Msg::Answer(Answer { call, reply })) if call == asked(self) => match reply {
+                Reply::Ok => self.granted(cx),
+                _ => self.round_over(Phase::GaveUp, cx),
             },
-            (Phase::Confirming, Msg::Waited { call, replicas }) if call == asked(me) => {
-                self.confirmed(*me, replicas, out)
+            (Phase::Confirming, Msg::Waited { call, replicas }) if call == asked(self) => self.confirmed(replicas, cx),
+            (Phase::Releasing { had }, Msg::Answer(Answer { call, .. })) if call == released(self) => {
+                self.round_over(if had { Phase::Done } else { Phase::GaveUp }, cx);
             }
-            (Phase::Releasing { had }, Msg::Answer(Answer { call, .. })) if call == released(me) => {
-                self.round_over(*me, if had { Phase::Done } else { Phase::GaveUp }, out)
-            }
-            _ => return,
-        };
+            _ => {}
+        }
     }
 
-    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
             Timer::Start => {
-                (me.phase, me.round) = (Phase::Asking, me.round + 1);
-                let command = Command::SetNxPx { key: LOCK, value: self.token(me) };
-                out.send(me.primary, Msg::Request(Request { call: asked(me), command }));
+                self.phase = Phase::Asking;
+                self.round += 1;
+                let command = Command::SetNxPx { key: LOCK, value: self.token(cx) };
+                cx.send(self.primary, Msg::Request(Request { call: asked(self), command }));
             }
-            Timer::Work => *me = self.release(*me, true, out),
+            Timer::Work => self.release(true, cx),
             Timer::WaitOver { .. } | Timer::Lags(_) | Timer::Suspect | Timer::PollOver => {}
         }
     }
 }
 
 impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// The primary has set the key. Only `WAIT` on the same connection shows whether replicas have it.
-    fn granted(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let replicas = self.wanted(&me);
+    fn granted(&mut self, cx: &mut Cx) {
+        let replicas = self.wanted(cx);
         if replicas == 0 {
-            return Self::hold(me, out);
+            return self.hold(cx);
         }
-        let same_connection = !self.breaks(Deviation::WaitElsewhere);
-        out.send(me.primary, Msg::Wait { call: asked(&me), replicas, same_connection });
-        ClientState { phase: Phase::Confirming, ..me }
+        let same_connection = !cx.has(Deviation::WaitElsewhere);
+        cx.send(self.primary, Msg::Wait { call: asked(self), replicas, same_connection });
+        self.phase = Phase::Confirming;
     }
 
     /// Holds the lock if enough replicas have the key. Otherwise releases it, because a failed `WAIT` undoes nothing.
-    fn confirmed(&self, me: ClientState, replicas: usize, out: &mut Output) -> ClientState {
-        if replicas >= self.wanted(&me) || self.breaks(Deviation::IgnoreWait) {
-            return Self::hold(me, out);
+    fn confirmed(&mut self, replicas: usize, cx: &mut Cx) {
+        if replicas >= self.wanted(cx) || cx.has(Deviation::IgnoreWait) {
+            return self.hold(cx);
         }
-        self.release(me, false, out)
+        self.release(false, cx);
     }
 
     /// A promoted primary has no replicas to wait for.
-    fn wanted(&self, me: &ClientState) -> usize {
-        if me.primary == self.primary { self.wait } else { 0 }
+    fn wanted(&self, cx: &Cx) -> usize {
+        if self.primary == cx.primary { cx.params.wait } else { 0 }
     }
 
-    fn hold(me: ClientState, out: &mut Output) -> ClientState {
-        out.set_timer(Timer::Work, model_timeout());
-        ClientState { phase: Phase::Holding, ..me }
+    fn hold(&mut self, cx: &mut Cx) {
+        cx.set_timer(Timer::Work);
+        self.phase = Phase::Holding;
     }
 
-    fn release(&self, me: ClientState, had: bool, out: &mut Output) -> ClientState {
-        let command = Command::Eval(Script::CompareAndDelete { key: LOCK, value: self.token(&me) });
-        out.send(me.primary, Msg::Request(Request { call: released(&me), command }));
-        ClientState { phase: Phase::Releasing { had }, ..me }
+    fn release(&mut self, had: bool, cx: &mut Cx) {
+        let command = Command::Eval(Script::CompareAndDelete { key: LOCK, value: self.token(cx) });
+        cx.send(self.primary, Msg::Request(Request { call: released(self), command }));
+        self.phase = Phase::Releasing { had };
     }
 
     /// Switches to a new primary. A holder keeps the lock. A client with an open request does not know its result, and
     /// releases the key at the new primary.
-    fn reconnect(&self, me: ClientState, out: &mut Output) -> ClientState {
-        match me.phase {
-            Phase::Asking | Phase::Confirming => self.release(me, false, out),
-            Phase::Releasing { had } => self.release(me, had, out),
-            Phase::Idle | Phase::Holding | Phase::Done | Phase::GaveUp => me,
+    fn reconnect(&mut self, cx: &mut Cx) {
+        match self.phase {
+            Phase::Asking | Phase::Confirming => self.release(false, cx),
+            Phase::Releasing { had } => self.release(had, cx),
+            Phase::Idle | Phase::Holding | Phase::Done | Phase::GaveUp => {}
         }
     }
 
     /// Ends a round.
-    fn round_over(&self, me: ClientState, phase: Phase, out: &mut Output) -> ClientState {
-        if usize::from(me.round) == self.rounds {
-            return ClientState { phase, ..me };
+    fn round_over(&mut self, phase: Phase, cx: &mut Cx) {
+        if usize::from(self.round) == cx.params.rounds {
+            self.phase = phase;
+            return;
         }
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, ..me }
+        cx.set_timer(Timer::Start);
+        self.phase = Phase::Idle;
     }
 
     /// The value of the key, which identifies its owner.
-    fn token(&self, me: &ClientState) -> Value {
-        Value::Token { client: self.id, round: me.round }
+    fn token(&self, cx: &Cx) -> Value {
+        Value::Token { client: cx.id(), round: self.round }
     }
 }
 
 /// The id of the command that acquires the lock.
-fn asked(me: &ClientState) -> Call {
+fn asked(me: &Client) -> Call {
     Call { round: me.round, attempt: 1, connection: 0, step: 0 }
 }
 
 /// The id of the command that releases it.
-fn released(me: &ClientState) -> Call {
+fn released(me: &Client) -> Call {
     Call { round: me.round, attempt: 0, connection: 0, step: 0 }
 }

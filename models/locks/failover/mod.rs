@@ -1,5 +1,10 @@
 //! A lock on a Redis primary with replicas, one of which takes over.
 //!
+//! Does a lock survive when a replica replaces its primary?
+//!
+//! The primary sets A's key, answers, and crashes before it replicates. The promoted replica has no key, and grants the
+//! lock to B while A still holds it.
+//!
 //! Source: redis.io, [*Distributed Locks with Redis*], "Why Failover-based Implementations Are Not Enough"; the command
 //! page of WAIT; Kingsbury, "Jepsen: Redis" (2013); runs of Redis 7.0.15.
 //!
@@ -9,8 +14,7 @@
 //! | `server` | a primary that answers before it replicates; a replica that takes over |
 //! | `sentinel` | suspects the primary and promotes a replica |
 //! | `ledger` | the history |
-//! | `expiry` | the protocol of the catalogue, which adds keys that expire |
-//! | `properties` | the properties and the assumption |
+//! | `properties` | the properties and the assumptions |
 //!
 //! The primary executes, answers, and *then* replicates. A lock that was granted and not yet replicated is lost when a
 //! replica takes over, and is granted again. `WAIT` says how many replicas have what this connection wrote last. A
@@ -41,23 +45,19 @@
 //! [*Distributed Locks with Redis*]: https://redis.io/docs/latest/develop/use/patterns/distributed-locks/
 
 mod client;
-mod expiry;
 mod ledger;
 mod properties;
 mod sentinel;
 mod server;
 
-use quorate::Id;
-use quorate::model::{Assumption, Facts, Step};
-use serde::Serialize;
+use quorate::model::{Assumption, Environment, Facts, Hints, Step};
 
-pub use client::{Client, ClientState, Phase};
-pub use expiry::{ExpiringFailover, Fact, History, Params};
-pub use ledger::Ledger;
-pub use sentinel::{Sentinel, SentinelState};
-pub use server::{Server, ServerState};
+pub use client::{Client, Phase};
+pub use ledger::{Fact, Ledger};
+pub use sentinel::Sentinel;
+pub use server::Server;
 
-use super::answers::{Answers, CallFact};
+use super::answers::Answers;
 use crate::stores::redis::{Answer, Call, Key, RedisStore, Request};
 
 /// The key of the lock.
@@ -95,6 +95,8 @@ quorate::protocol! {
         reaches_all = true,
         /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
         answers = false,
+        /// Whether the key can expire. It then does so at any moment, unless `ttl-outlasts-owners` is assumed.
+        keys_end = false,
     }
 
     /// Mistakes in the protocol.
@@ -113,21 +115,91 @@ quorate::protocol! {
         "`wait` is {}, but must be at most `replicas`, which is {}", params.wait, params.replicas;
     require params.min_replicas <= params.replicas,
         "`min_replicas` is {}, but must be at most `replicas`, which is {}", params.min_replicas, params.replicas;
-    /// Whether keys expire. Only [`ExpiringFailover`] sets it.
-    let keys_end: bool = false;
 
-    role client: [Member; params.clients] =
-        Member::Client(Client { id, primary, wait: params.wait, rounds: params.rounds, deviations });
-    role primary: Member = Member::Server(protocol.server(true));
-    role replica: [Member; params.replicas] = Member::Server(protocol.server(false));
-    role sentinel: Member = Member::Sentinel(Sentinel {
-        replicas: replica.to_vec(),
-        any: deviations.has(Deviation::PromoteAny),
-        suspects: params.suspects,
-        prefers: params.prefers,
-        reaches_all: params.reaches_all,
-    });
-    history Ledger = Ledger { answers: params.answers.then(Answers::default) };
+    /// The messages.
+    enum Msg {
+        /// A command, to a server.
+        Request(Request),
+        /// Its reply, to the client.
+        Answer(Answer),
+        /// `WAIT`, to a server.
+        Wait {
+            /// The id of the write.
+            call: Call,
+            /// The number of replicas to wait for.
+            replicas: usize,
+            /// Whether it comes on the connection of that call.
+            same_connection: bool,
+        },
+        /// How many replicas have what the connection wrote last, to the client.
+        Waited {
+            /// The id of the write.
+            call: Call,
+            /// The count.
+            replicas: usize,
+        },
+        /// The primary's state, to a replica.
+        Replicate {
+            /// How often the primary had started before: after a restart its replicas copy whatever it has.
+            #[serde(skip_serializing_if = "is_first")]
+            run: u8,
+            /// The number of writes in that state.
+            offset: u32,
+            /// The keys.
+            store: RedisStore,
+        },
+        /// A replica's acknowledgement, to the primary.
+        Ack {
+            /// In which run of the primary.
+            #[serde(skip_serializing_if = "is_first")]
+            run: u8,
+            /// The number of writes that it has.
+            offset: u32,
+        },
+        /// A request for the offset, to a replica.
+        Poll,
+        /// The offset, to the sentinel.
+        Offset(u32),
+        /// The promotion, to a replica.
+        Promote,
+        /// The announcement of a new primary, to the clients.
+        Serving,
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The caller wants the lock.
+        Start,
+        /// The caller is done.
+        Work,
+        /// A `WAIT` times out.
+        WaitOver {
+            /// The client.
+            client: Id,
+            /// The client's round.
+            round: u8,
+        },
+        /// The primary has not heard from this replica for too long (`min-replicas-max-lag`).
+        Lags(Id),
+        /// The sentinel has not heard from the primary for too long.
+        Suspect,
+        /// The sentinel stops waiting for the replicas that have not replied.
+        PollOver,
+    }
+
+    /// The only choice is that the key expires.
+    type Choice = ();
+
+    role client: [Client; params.clients] from Client { phase: Phase::Idle, round: 0, primary };
+    role primary: Server from Server::default();
+    role replica: [Server; params.replicas] from Server::default();
+    role sentinel: Sentinel from Sentinel::Watching;
+    // A server saves how often it has started.
+    storage u8;
+    tagged;
+    asymmetric;
+    history Ledger = Ledger { answers: params.answers.then(Answers::default), ..Ledger::default() };
     properties properties::all();
 
     labels {
@@ -163,67 +235,39 @@ quorate::protocol! {
     }
 
     impl {
-        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact>) {
-            ledger::observe(step, |call| facts.push(call));
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ledger::observe(step, facts);
         }
 
-        const GUARDS: &'static [&'static str] = &["only-the-dead-are-replaced"];
+        const GUARDS: &'static [&'static str] = &["ttl-outlasts-owners", "only-the-dead-are-replaced"];
 
         fn assumptions() -> Vec<Assumption<Self>> {
-            vec![properties::only_the_dead_are_replaced()]
+            vec![properties::only_the_dead_are_replaced(), properties::ttl_outlasts_owners()]
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .assumes_if(!params.keys_end, "no key expires", "-p suspects=false -p keys_end=true")
+                .assumes_if(
+                    params.reaches_all && params.replicas > 1,
+                    "the sentinel reaches every replica",
+                    "-p replicas=2 -p reaches_all=false --assume only-the-dead-are-replaced --property no-lost-lock \
+                     --crashes '{total=1,of=[\"primary\"],restart=false}'",
+                )
+                .violated_by_default(
+                    "a primary that is up can be suspected, and a replica is then promoted beside it",
+                    Some("-p suspects=false --property one-primary"),
+                )
+                .off_unless(params.answers, &["linearizable"], "-p answers=true")
+                .off_unless(params.min_replicas > 0, &["no-lone-grant"], "-p min_replicas=1")
+                .progress_assumes_if(
+                    !environment.loss.total.allows_any(),
+                    &["no-waiter"],
+                    "no message is lost",
+                    "quorate check redis-failover --loss 1 --property no-waiter",
+                )
         }
     }
-}
-
-/// The messages.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Msg {
-    /// A command, to a server.
-    Request(Request),
-    /// Its reply, to the client.
-    Answer(Answer),
-    /// `WAIT`, to a server.
-    Wait {
-        /// The id of the write.
-        call: Call,
-        /// The number of replicas to wait for.
-        replicas: usize,
-        /// Whether it comes on the connection of that call.
-        same_connection: bool,
-    },
-    /// How many replicas have what the connection wrote last, to the client.
-    Waited {
-        /// The id of the write.
-        call: Call,
-        /// The count.
-        replicas: usize,
-    },
-    /// The primary's state, to a replica.
-    Replicate {
-        /// How often the primary had started before: after a restart its replicas copy whatever it has.
-        #[serde(skip_serializing_if = "is_first")]
-        run: u8,
-        /// The number of writes in that state.
-        offset: u32,
-        /// The keys.
-        store: RedisStore,
-    },
-    /// A replica's acknowledgement, to the primary.
-    Ack {
-        /// In which run of the primary.
-        #[serde(skip_serializing_if = "is_first")]
-        run: u8,
-        /// The number of writes that it has.
-        offset: u32,
-    },
-    /// A request for the offset, to a replica.
-    Poll,
-    /// The offset, to the sentinel.
-    Offset(u32),
-    /// The promotion, to a replica.
-    Promote,
-    /// The announcement of a new primary, to the clients.
-    Serving,
 }
 
 fn is_first(run: &u8) -> bool {
@@ -236,66 +280,18 @@ impl From<Answer> for Msg {
     }
 }
 
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Timer {
-    /// The caller wants the lock.
-    Start,
-    /// The caller is done.
-    Work,
-    /// A `WAIT` times out.
-    WaitOver {
-        /// The client.
-        client: Id,
-        /// The client's round.
-        round: u8,
-    },
-    /// The primary has not heard from this replica for too long (`min-replicas-max-lag`).
-    Lags(Id),
-    /// The sentinel has not heard from the primary for too long.
-    Suspect,
-    /// The sentinel stops waiting for the replicas that have not replied.
-    PollOver,
-}
-
-/// The commands that a role can issue. A choice is the expiry of the key. A server saves how often it has started.
-pub type Commands = quorate::model::Commands<Msg, Timer, (), u8>;
-
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// A caller with its client library.
-        Client(Client),
-        /// The first primary, or a replica.
-        Server(Server),
-        /// The sentinel that monitors the primary.
-        Sentinel(Sentinel),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// A client's state.
-        Client(ClientState),
-        /// A server's state.
-        Server(ServerState),
-        /// The sentinel's state.
-        Sentinel(SentinelState),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<RedisFailover>;
 
 impl RedisFailover {
-    fn server(&self, is_primary: bool) -> Server {
-        let replicas = if is_primary { self.replica.to_vec() } else { Vec::new() };
-        let clients = (0..self.params.clients).map(Id::from).collect();
-        let min_replicas = self.params.min_replicas;
-        let deviations = self.deviations;
-        Server { is_primary, replicas, clients, min_replicas, keys_end: self.keys_end, deviations }
+    /// The replicas of this server. A promoted primary has none.
+    fn replicas_of(&self, server: Id) -> &'static [Id] {
+        if server == self.primary { self.replica } else { &[] }
     }
 
-    /// Whether a server is a primary that has not heard from enough replicas.
-    fn is_alone(&self, id: Id, server: &ServerState) -> bool {
-        self.server(id == self.primary).is_alone(server)
+    /// Whether too few replicas were in contact with a server within `min-replicas-max-lag`. A promoted primary is
+    /// exempt, because it has no replicas.
+    fn is_alone(&self, id: Id, server: &Server) -> bool {
+        id == self.primary && server.near.len() < self.params.min_replicas
     }
 }

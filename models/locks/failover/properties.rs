@@ -1,30 +1,12 @@
 //! The properties and assumptions.
 
 use quorate::Id;
-use quorate::model::{Assumption, Condition, Node, Property, PropertyBuilder, Protocol};
+use quorate::model::{Assumption, Condition, Node, Property, PropertyBuilder, World};
 use quorate::system::Evidence;
 
-use super::{Ledger, Member, Phase, RedisFailover, SentinelState, State};
-use crate::locks::answers::Answers;
+use super::{Ledger, Member, Phase, RedisFailover, Sentinel, State};
 use crate::locks::ownership::Grant;
 use crate::locks::properties::{self, Lock, Stance};
-
-/// The protocol, with or without the parameter `keys_end`.
-pub(super) trait Failover: Lock + Protocol<Actor = Member> {
-    fn cluster(&self) -> &RedisFailover;
-
-    fn answers(history: &Self::History) -> Option<&Answers>;
-}
-
-impl Failover for RedisFailover {
-    fn cluster(&self) -> &Self {
-        self
-    }
-
-    fn answers(ledger: &Ledger) -> Option<&Answers> {
-        ledger.answers.as_ref()
-    }
-}
 
 impl Lock for RedisFailover {
     fn stance(state: &State) -> Option<Stance> {
@@ -56,12 +38,15 @@ fn reading(node: &Node<'_, Member>) -> Reading {
     }
 }
 
-fn by_readings<P: Failover>(property: PropertyBuilder<P>, found: fn(&[Reading]) -> Option<String>) -> Property<P> {
+fn by_readings(
+    property: PropertyBuilder<RedisFailover>,
+    found: fn(&[Reading]) -> Option<String>,
+) -> Property<RedisFailover> {
     property.by_nodes(|_, node| reading(node), move |_, readings: &[Reading]| found(readings).map(Evidence::new))
 }
 
 /// All properties.
-pub(super) fn all<P: Failover>() -> Vec<Property<P>> {
+pub(super) fn all() -> Vec<Property<RedisFailover>> {
     let mut properties = vec![
         properties::mutual_exclusion(),
         by_readings(
@@ -70,10 +55,10 @@ pub(super) fn all<P: Failover>() -> Vec<Property<P>> {
         ),
         by_readings(Property::always("one-primary", "At most one server that is up is a primary"), two_primaries),
         no_lone_grant(),
-        properties::linearizable(P::answers),
+        properties::linearizable(|ledger: &Ledger| ledger.answers.as_ref()),
         properties::no_waiter(),
         Property::sometimes("promoted", "A replica takes over").by_nodes(
-            |_, node| matches!(node.state, Some(State::Sentinel(SentinelState::Promoted(_)))),
+            |_, node| matches!(node.state, Some(State::Sentinel(Sentinel::Promoted(_)))),
             |_, promoted: &[bool]| promoted.contains(&true).then(|| Evidence::new("a replica takes over")),
         ),
     ];
@@ -82,10 +67,10 @@ pub(super) fn all<P: Failover>() -> Vec<Property<P>> {
 }
 
 /// What `min-replicas-to-write` promises.
-fn no_lone_grant<P: Failover>() -> Property<P> {
+fn no_lone_grant() -> Property<RedisFailover> {
     Property::always_step("no-lone-grant", "A primary that has not heard from enough replicas grants no lock").by_nodes(
-        |protocol: &P, node| match node.state {
-            Some(State::Server(server)) => (protocol.cluster().is_alone(node.id, server), reading(node)),
+        |protocol: &RedisFailover, node| match node.state {
+            Some(State::Server(server)) => (protocol.is_alone(node.id, server), reading(node)),
             Some(State::Client(_) | State::Sentinel(_)) | None => (false, Reading::Nothing),
         },
         |_, before: &[(bool, Reading)], after: &[(bool, Reading)]| {
@@ -121,11 +106,11 @@ fn two_primaries(readings: &[Reading]) -> Option<String> {
 }
 
 /// No false suspicion.
-pub(super) fn only_the_dead_are_replaced<P: Failover>() -> Assumption<P> {
+pub(super) fn only_the_dead_are_replaced() -> Assumption<RedisFailover> {
     let broken = Condition::by_nodes(
-        |protocol: &P, node| match node.state {
-            Some(State::Server(_)) => node.id == protocol.cluster().primary,
-            Some(State::Sentinel(sentinel)) => *sentinel != SentinelState::Watching,
+        |protocol: &RedisFailover, node| match node.state {
+            Some(State::Server(_)) => node.id == protocol.primary,
+            Some(State::Sentinel(sentinel)) => *sentinel != Sentinel::Watching,
             Some(State::Client(_)) | None => false,
         },
         |_, readings: &[bool]| {
@@ -135,4 +120,21 @@ pub(super) fn only_the_dead_are_replaced<P: Failover>() -> Assumption<P> {
     );
     let about = "The sentinel suspects the primary only when it is down";
     Assumption::new("only-the-dead-are-replaced", about, broken)
+}
+
+/// The time to live outlasts whatever the owner does with the lock.
+pub(super) fn ttl_outlasts_owners() -> Assumption<RedisFailover> {
+    let about = "A key expires only when its owner is not up, or neither asks for the lock nor has it";
+    Assumption::new("ttl-outlasts-owners", about, Condition::by_world(outlasted))
+}
+
+fn outlasted(_: &RedisFailover, world: &World<'_, RedisFailover>) -> Option<Evidence> {
+    let relies = |grant: &&Grant| match world.node(grant.client).state {
+        Some(State::Client(client)) => {
+            client.round == grant.round && matches!(client.phase, Phase::Asking | Phase::Confirming | Phase::Holding)
+        }
+        Some(State::Server(_) | State::Sentinel(_)) | None => false,
+    };
+    let client = world.history.expired.iter().find(relies)?.client;
+    Some(Evidence::new(format!("{client:?} asks for the lock or has it, and its key has expired")))
 }

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use quorate::model::Role;
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::{Commands, Msg, Timer};
+use super::{Cx, Deviation, Msg, Role, Timer};
 
 /// The state of the sentinel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum SentinelState {
+pub enum Sentinel {
     /// Monitors the primary.
     Watching,
     /// Suspects the primary, and collects the offsets of the replicas.
@@ -20,68 +18,50 @@ pub enum SentinelState {
     Promoted(Id),
 }
 
-/// The sentinel.
-#[derive(Clone, Debug)]
-pub struct Sentinel {
-    pub(super) replicas: Vec<Id>,
-    /// Whether it promotes the first replica that replies.
-    pub(super) any: bool,
-    /// Whether it ever suspects the primary.
-    pub(super) suspects: bool,
-    /// Whether the first replica has a better priority than the others.
-    pub(super) prefers: bool,
-    /// Whether it waits for the replies of all replicas.
-    pub(super) reaches_all: bool,
-}
-
 impl Role for Sentinel {
-    type Commands = Commands;
-    type State = SentinelState;
-
-    fn on_start(&self, _: Id, _: Option<&u8>, out: &mut Out<Commands>) -> SentinelState {
-        if self.suspects {
-            out.set_timer(Timer::Suspect, model_timeout());
+    fn on_start(&mut self, cx: &mut Cx) {
+        if cx.params.suspects {
+            cx.set_timer(Timer::Suspect);
         }
-        SentinelState::Watching
     }
 
-    fn on_timeout(&self, _: Id, me: &mut SentinelState, timer: &Timer, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
             // The sentinel cannot distinguish a primary that is down from one that is unreachable.
             Timer::Suspect => {
-                out.broadcast(&self.replicas, &Msg::Poll);
-                *me = SentinelState::Polling(BTreeMap::new());
+                cx.broadcast(cx.replica, Msg::Poll);
+                *self = Sentinel::Polling(BTreeMap::new());
             }
-            Timer::PollOver => self.promote(me, out),
+            Timer::PollOver => self.promote(cx),
             _ => {}
         }
     }
 
     /// Collects the offsets of the replicas.
-    fn on_msg(&self, _: Id, me: &mut SentinelState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let (SentinelState::Polling(offsets), Msg::Offset(offset)) = (&mut *me, msg) else { return };
-        offsets.insert(src, offset);
-        if offsets.len() < self.replicas.len() && !self.any {
-            if !self.reaches_all {
-                out.set_timer(Timer::PollOver, model_timeout());
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let (Sentinel::Polling(offsets), Msg::Offset(offset)) = (&mut *self, msg) else { return };
+        offsets.insert(cx.sender(), offset);
+        if offsets.len() < cx.replica.len() && !cx.has(Deviation::PromoteAny) {
+            if !cx.params.reaches_all {
+                cx.set_timer(Timer::PollOver);
             }
             return;
         }
-        if !self.reaches_all {
-            out.cancel_timer(Timer::PollOver);
+        if !cx.params.reaches_all {
+            cx.cancel_timer(Timer::PollOver);
         }
-        self.promote(me, out);
+        self.promote(cx);
     }
 }
 
 impl Sentinel {
     /// `sentinelSelectSlave`: of the replicas that replied, the best priority wins, and then the greatest offset.
-    fn promote(&self, me: &mut SentinelState, out: &mut Out<Commands>) {
-        let SentinelState::Polling(offsets) = me else { return };
-        let is_preferred = |id: &Id| self.prefers && self.replicas.first() == Some(id);
+    fn promote(&mut self, cx: &mut Cx) {
+        let Sentinel::Polling(offsets) = self else { return };
+        let is_preferred = |id: &Id| cx.params.prefers && cx.replica.first() == Some(id);
         if let Some((&best, _)) = offsets.iter().max_by_key(|(id, offset)| (is_preferred(id), **offset)) {
-            out.send(best, Msg::Promote);
-            *me = SentinelState::Promoted(best);
+            cx.send(best, Msg::Promote);
+            *self = Sentinel::Promoted(best);
         }
     }
 }
