@@ -37,11 +37,7 @@
 //! Each step of a caller, each command and each reply, on a network that loses nothing. Each client wants the lock
 //! once. What is done under the lock is left out, and so is the length of sleeps: timers fire at any moment.
 
-use quorate::model::{Environment, Hints, Node, Property, PropertyBuilder, Role};
-use quorate::system::Evidence;
-use quorate::{Id, Out};
-use serde::Serialize;
-use stateright::actor::model_timeout;
+use quorate::model::{Countdown, Environment, Hints, Node, Property, PropertyBuilder};
 
 use crate::locks::exclusion::mutual_exclusion;
 use crate::stores::redis::{Answer, Call, Command, Expire, Key, RedisServer, RedisStore, Reply, Request, Value};
@@ -66,8 +62,69 @@ quorate::protocol! {
         tries = 10 in 1..=10,
     }
 
-    role client: [Member; params.clients] = Member::Client(Client { store, tries: params.tries });
-    role store: Member = Member::Store(RedisServer { durable: true, volatile: None, ttl: 0 });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// A command, to the store.
+        Request(Request),
+        /// Its reply, to the client.
+        Answer(Answer),
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The caller wants the lock.
+        Start,
+        /// The sleep is over.
+        Wake,
+        /// The caller has done its work.
+        Leave,
+        /// A key expires. No key has a time to live here.
+        Expire(Expire),
+    }
+
+    /// The phase of a client.
+    #[derive(Copy)]
+    enum Phase {
+        /// Has not requested the lock yet.
+        Idle,
+        /// In `get_lock`, waits for the version.
+        Reading,
+        /// In `get_lock`, has read this version and waits for the reply to `SET`.
+        Setting(u32),
+        /// In `get_lock`, between two tries.
+        Sleeping,
+        /// Believes that it has the lock, under this version.
+        Critical(u32),
+        /// In `release_lock`, has this version and waits for the current one.
+        Checking(u32),
+        /// In `release_lock`, waits for the reply to `DEL`.
+        Deleting,
+        /// Has released the lock.
+        Done,
+        /// `get_lock` returned None.
+        Skipped,
+        /// Failed with `Exception: Invalid version` when it released this version.
+        Raised(u32),
+    }
+
+    /// The keys of the server.
+    type Store = RedisStore;
+
+    let redis: RedisServer = RedisServer { durable: true, volatile: None, ttl: 0 };
+
+    /// A caller.
+    role client: [Client; params.clients] {
+        /// Its phase.
+        phase: Phase = Phase::Idle,
+        /// The current or last try of `get_lock`, from 1; 0 before the first.
+        attempt: u8,
+    }
+    role store: Store from Store::default();
+    storage RedisStore;
+    tagged;
+    asymmetric;
     properties all_properties();
 
     labels {
@@ -87,6 +144,10 @@ quorate::protocol! {
     }
 
     impl {
+        /// No key has a time to live.
+        fn countdown(&self, _: Id) -> Countdown {
+            Countdown::Never
+        }
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             let reason = "the version is written without any validation, so updates are lost; a compare-and-set cures \
@@ -96,32 +157,10 @@ quorate::protocol! {
     }
 }
 
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Msg {
-    /// A command, to the store.
-    Request(Request),
-    /// Its reply, to the client.
-    Answer(Answer),
-}
-
 impl From<Answer> for Msg {
     fn from(answer: Answer) -> Self {
         Self::Answer(answer)
     }
-}
-
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Timer {
-    /// The caller wants the lock.
-    Start,
-    /// The sleep is over.
-    Wake,
-    /// The caller has done its work.
-    Leave,
-    /// A key expires. No key has a time to live here.
-    Expire(Expire),
 }
 
 impl From<Expire> for Timer {
@@ -130,142 +169,104 @@ impl From<Expire> for Timer {
     }
 }
 
-/// The phase of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Phase {
-    /// Has not requested the lock yet.
-    Idle,
-    /// In `get_lock`, waits for the version.
-    Reading,
-    /// In `get_lock`, has read this version and waits for the reply to `SET`.
-    Setting(u32),
-    /// In `get_lock`, between two tries.
-    Sleeping,
-    /// Believes that it has the lock, under this version.
-    Critical(u32),
-    /// In `release_lock`, has this version and waits for the current one.
-    Checking(u32),
-    /// In `release_lock`, waits for the reply to `DEL`.
-    Deleting,
-    /// Has released the lock.
-    Done,
-    /// `get_lock` returned None.
-    Skipped,
-    /// Failed with `Exception: Invalid version` when it released this version.
-    Raised(u32),
-}
+impl Role for Client {
+    fn on_start(&mut self, cx: &mut Cx) {
+        cx.set_timer(Timer::Start);
+    }
 
-/// A client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
-    /// Its phase.
-    pub phase: Phase,
-    /// The current or last try of `get_lock`, from 1; 0 before the first.
-    pub attempt: u8,
-}
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Msg::Answer(answer) = msg {
+            self.on_answer(answer, cx);
+        }
+    }
 
-/// A caller.
-#[derive(Clone, Debug)]
-pub struct Client {
-    store: Id,
-    tries: usize,
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match (timer, self.phase) {
+            (Timer::Start, Phase::Idle) | (Timer::Wake, Phase::Sleeping) => self.get_lock(cx),
+            (Timer::Leave, Phase::Critical(version)) => self.release_lock(version, cx),
+            _ => {}
+        }
+    }
 }
 
 impl Client {
     /// Reads the version.
-    fn get_lock(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
-        let me = ClientState { phase: Phase::Reading, attempt: me.attempt + 1 };
-        self.ask(me, Command::Get { key: VERSION }, out)
+    fn get_lock(&mut self, cx: &mut Cx) {
+        self.phase = Phase::Reading;
+        self.attempt += 1;
+        self.ask(Command::Get { key: VERSION }, cx);
     }
 
     /// Sets the next version, even if another client has written since.
-    fn version_read(&self, me: ClientState, version: Option<u32>, out: &mut Out<Commands>) -> ClientState {
+    fn version_read(&mut self, version: Option<u32>, cx: &mut Cx) {
         let version = version.unwrap_or(0);
         let set = Command::Set { key: VERSION, value: Value::Number(version + 1) };
-        self.ask(ClientState { phase: Phase::Setting(version), ..me }, set, out)
+        self.phase = Phase::Setting(version);
+        self.ask(set, cx);
     }
 
     /// Returns the version if `SET` has succeeded.
-    fn version_set(&self, me: ClientState, version: u32, out: &mut Out<Commands>) -> ClientState {
-        out.set_timer(Timer::Leave, model_timeout());
-        ClientState { phase: Phase::Critical(version), ..me }
+    fn version_set(&mut self, version: u32, cx: &mut Cx) {
+        cx.set_timer(Timer::Leave);
+        self.phase = Phase::Critical(version);
     }
 
     /// Sleeps before the next try, and returns None after the last one. Never reached: a `SET` without a condition does
     /// not answer nil.
-    fn version_not_set(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
-        if usize::from(me.attempt) == self.tries {
-            return ClientState { phase: Phase::Skipped, ..me };
+    fn version_not_set(&mut self, cx: &mut Cx) {
+        if usize::from(self.attempt) == cx.params.tries {
+            self.phase = Phase::Skipped;
+            return;
         }
-        out.set_timer(Timer::Wake, model_timeout());
-        ClientState { phase: Phase::Sleeping, ..me }
+        cx.set_timer(Timer::Wake);
+        self.phase = Phase::Sleeping;
     }
 
     /// Reads the version again.
-    fn release_lock(&self, me: ClientState, version: u32, out: &mut Out<Commands>) -> ClientState {
-        self.ask(ClientState { phase: Phase::Checking(version), ..me }, Command::Get { key: VERSION }, out)
+    fn release_lock(&mut self, version: u32, cx: &mut Cx) {
+        self.phase = Phase::Checking(version);
+        self.ask(Command::Get { key: VERSION }, cx);
     }
 
     /// Raises an exception if the version differs, and deletes the key otherwise.
-    fn version_checked(
-        &self,
-        me: ClientState,
-        version: u32,
-        current: Option<u32>,
-        out: &mut Out<Commands>,
-    ) -> ClientState {
+    fn version_checked(&mut self, version: u32, current: Option<u32>, cx: &mut Cx) {
         if current != Some(version) {
-            return ClientState { phase: Phase::Raised(version), ..me };
+            self.phase = Phase::Raised(version);
+            return;
         }
-        self.ask(ClientState { phase: Phase::Deleting, ..me }, Command::Del { key: VERSION }, out)
+        self.phase = Phase::Deleting;
+        self.ask(Command::Del { key: VERSION }, cx);
     }
 
-    fn ask(&self, me: ClientState, command: Command, out: &mut Out<Commands>) -> ClientState {
-        out.send(self.store, Msg::Request(Request { call: Self::call(&me), command }));
-        me
+    fn ask(&self, command: Command, cx: &mut Cx) {
+        cx.send(cx.store, Msg::Request(Request { call: self.call(), command }));
     }
 
     /// A try is one `GET` and one `SET`, and a release one `GET` and one `DEL`.
-    fn call(me: &ClientState) -> Call {
-        let trying = matches!(me.phase, Phase::Reading | Phase::Setting(_));
-        let step = u8::from(matches!(me.phase, Phase::Setting(_) | Phase::Deleting));
-        Call { round: 1, attempt: if trying { me.attempt } else { 0 }, connection: 0, step }
+    fn call(&self) -> Call {
+        let trying = matches!(self.phase, Phase::Reading | Phase::Setting(_));
+        let step = u8::from(matches!(self.phase, Phase::Setting(_) | Phase::Deleting));
+        Call { round: 1, attempt: if trying { self.attempt } else { 0 }, connection: 0, step }
     }
 
-    fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Commands>) -> Option<ClientState> {
-        if answer.call != Self::call(&me) {
-            return None;
+    fn on_answer(&mut self, answer: Answer, cx: &mut Cx) {
+        if answer.call != self.call() {
+            return;
         }
-        match (me.phase, answer.reply) {
-            (Phase::Reading, reply) => Some(self.version_read(me, version(reply)?, out)),
-            (Phase::Setting(version), Reply::Ok) => Some(self.version_set(me, version, out)),
-            (Phase::Setting(_), Reply::Nil) => Some(self.version_not_set(me, out)),
-            (Phase::Checking(held), reply) => Some(self.version_checked(me, held, version(reply)?, out)),
-            (Phase::Deleting, Reply::Number(_)) => Some(ClientState { phase: Phase::Done, ..me }),
-            _ => None,
-        }
-    }
-}
-
-impl Role for Client {
-    type Commands = Commands;
-    type State = ClientState;
-
-    fn on_start(&self, _: Id, _: Option<&RedisStore>, out: &mut Out<Commands>) -> ClientState {
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, attempt: 0 }
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
-        if let Msg::Answer(answer) = msg {
-            *me = self.on_answer(*me, answer, out).unwrap_or(*me);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
-        match (timer, me.phase) {
-            (Timer::Start, Phase::Idle) | (Timer::Wake, Phase::Sleeping) => *me = self.get_lock(*me, out),
-            (Timer::Leave, Phase::Critical(version)) => *me = self.release_lock(*me, version, out),
+        match (self.phase, answer.reply) {
+            (Phase::Reading, reply) => {
+                if let Some(read) = version(reply) {
+                    self.version_read(read, cx);
+                }
+            }
+            (Phase::Setting(version), Reply::Ok) => self.version_set(version, cx),
+            (Phase::Setting(_), Reply::Nil) => self.version_not_set(cx),
+            (Phase::Checking(held), reply) => {
+                if let Some(read) = version(reply) {
+                    self.version_checked(held, read, cx);
+                }
+            }
+            (Phase::Deleting, Reply::Number(_)) => self.phase = Phase::Done,
             _ => {}
         }
     }
@@ -282,47 +283,24 @@ fn version(reply: Reply) -> Option<Option<u32>> {
 }
 
 /// What the roles have in common.
-type Commands = quorate::model::Commands<Msg, Timer, (), RedisStore>;
-
-/// The role of the server.
-struct Store(RedisServer);
 
 impl Role for Store {
-    type Commands = Commands;
-    type State = RedisStore;
-
-    fn on_start(&self, _: Id, saved: Option<&RedisStore>, out: &mut Out<Commands>) -> RedisStore {
-        self.0.on_start(saved, out)
+    fn on_start(&mut self, cx: &mut Cx) {
+        *self = cx.protocol().redis.on_start(cx.saved(), cx.out());
     }
 
-    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Executes a command, and replies.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg
-            && let Some(after) = self.0.on_request(keys, src, request, out)
+            && let Some(after) = cx.protocol().redis.on_request(self, cx.sender(), request, cx.out())
         {
-            *keys = after;
+            *self = after;
         }
     }
 }
 
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// A caller.
-        Client(Client),
-        /// The server.
-        Store(RedisServer) => |server| Store(*server),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// The state of a client.
-        Client(ClientState),
-        /// The state of the store.
-        Store(RedisStore),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<OptimisticNoValidation>;
 
 /// The phase of a node, if it is a client that is up.
 fn phase(node: &Node<'_, Member>) -> Option<Phase> {
