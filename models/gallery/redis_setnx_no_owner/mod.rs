@@ -58,9 +58,8 @@
 mod client;
 mod properties;
 
-pub use client::{Client, ClientState, Phase};
-use quorate::model::{Assumption, Cause, Facts, History, Role, Step};
-use quorate::{Id, Out};
+pub use client::{Client, Phase};
+use quorate::model::{Assumption, Cause, Countdown, Facts, History, Step};
 use serde::Serialize;
 
 use crate::locks::ownership::{Grant, KeyChange, Ownership, WrongDelete};
@@ -100,8 +99,49 @@ quorate::protocol! {
     require params.resends == 0 || (params.rounds > 0 && params.tries > 0),
         "`resends` needs `rounds` and `tries` to be at least 1";
 
-    role client: [Member; params.clients] = Member::Client(Client { store, sizes: params.clone() });
-    role store: Member = Member::Store(RedisServer { durable: params.durable, volatile: None, ttl: 0 });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// A command, to the store.
+        Request(Request),
+        /// Its reply, to the client.
+        Answer(Answer),
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The caller wants the lock.
+        Start,
+        /// `time.sleep(0.1)` is over.
+        Wake,
+        /// The caller has done its work.
+        Leave,
+        /// The client library has waited long enough for a reply.
+        NoReply,
+        /// A key expires. No key has a time to live here.
+        Expire(Expire),
+    }
+
+    /// What survives a crash.
+    enum Storage {
+        /// The rounds that a client has begun: it does not repeat them after a restart. Nothing in the lock reads it.
+        Client(u8),
+        /// The store's append-only file.
+        Store(RedisStore),
+    }
+
+    /// The keys of the server.
+    type Store = RedisStore;
+
+    let redis: RedisServer = RedisServer { durable: params.durable, volatile: None, ttl: 0 };
+
+    role client: [Client; params.clients]
+        from Client { phase: Phase::Skipped, round: 0, attempt: 0, resends_left: params.resends as u8 };
+    role store: Store from Store::default();
+    storage Storage;
+    tagged;
+    asymmetric;
     history Ledger;
     properties properties::all();
 
@@ -123,6 +163,10 @@ quorate::protocol! {
     }
 
     impl {
+        /// No key has a time to live.
+        fn countdown(&self, _: Id) -> Countdown {
+            Countdown::Never
+        }
 
         const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
@@ -136,34 +180,10 @@ quorate::protocol! {
     }
 }
 
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Msg {
-    /// A command, to the store.
-    Request(Request),
-    /// Its reply, to the client.
-    Answer(Answer),
-}
-
 impl From<Answer> for Msg {
     fn from(answer: Answer) -> Self {
         Self::Answer(answer)
     }
-}
-
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub enum Timer {
-    /// The caller wants the lock.
-    Start,
-    /// `time.sleep(0.1)` is over.
-    Wake,
-    /// The caller has done its work.
-    Leave,
-    /// The client library has waited long enough for a reply.
-    NoReply,
-    /// A key expires. No key has a time to live here.
-    Expire(Expire),
 }
 
 impl From<Expire> for Timer {
@@ -172,63 +192,30 @@ impl From<Expire> for Timer {
     }
 }
 
-/// What survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Storage {
-    /// The rounds that a client has begun: it does not repeat them after a restart. Nothing in the lock reads it.
-    Client(u8),
-    /// The store's append-only file.
-    Store(RedisStore),
-}
-
 impl From<RedisStore> for Storage {
     fn from(store: RedisStore) -> Self {
         Self::Store(store)
     }
 }
 
-/// What the roles have in common.
-type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
-
-/// The role of the server.
-struct Store(RedisServer);
-
 impl Role for Store {
-    type Commands = Commands;
-    type State = RedisStore;
-
-    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
-        self.0.on_start(if let Some(Storage::Store(keys)) = saved { Some(keys) } else { None }, out)
+    fn on_start(&mut self, cx: &mut Cx) {
+        let saved = if let Some(Storage::Store(keys)) = cx.saved() { Some(keys) } else { None };
+        *self = cx.protocol().redis.on_start(saved, cx.out());
     }
 
-    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    /// Executes a command, and replies.
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Request(request) = msg
-            && let Some(after) = self.0.on_request(keys, src, request, out)
+            && let Some(after) = cx.protocol().redis.on_request(self, cx.sender(), request, cx.out())
         {
-            *keys = after;
+            *self = after;
         }
     }
 }
 
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// A caller with its client library.
-        Client(Client),
-        /// The server.
-        Store(RedisServer) => |server| Store(*server),
-    }
-
-    /// The state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum State {
-        /// The state of a client.
-        Client(ClientState),
-        /// The state of the store.
-        Store(RedisStore),
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<RedisSetnxNoOwner>;
 
 /// The state of an observer of the store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
