@@ -40,35 +40,90 @@
 //! lock protects is left out: a client that believes it has the lock stands for it. `tries` is 2 by default, since two
 //! tries take every branch of `get_lock`.
 
-use quorate::model::{
-    Assumption, Deviations, Environment, Facts, Hints, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
-};
-use quorate::{Id, Out, params};
+use quorate::model::{Assumption, Environment, Facts, Hints, Property, Step};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use crate::locks::properties::{Lock, Stance, StateOf, all_done, handover, mutual_exclusion};
+use crate::locks::properties::{Lock, Stance, all_done, handover, mutual_exclusion};
 use crate::locks::zookeeper::properties::{self, ZookeeperClients};
-use crate::locks::zookeeper::{Fact, Ledger, Line, LockClient, Member, Outlook, Saved, State, Timer, ledger, mark};
+use crate::locks::zookeeper::{self, Fact, Ledger, Line, Outlook, Service, Storage, View, ledger, mark};
 use crate::stores::Numbering;
-use crate::stores::zookeeper::{Call, Command, Ensemble, FromEnsemble, NewPath, Path, Reply};
+use crate::stores::zookeeper::{Command, FromEnsemble, NewPath, Path, Reply, Tree};
 
 /// `lock_path`, of the one resource.
 const LOCK: &str = "lock";
 
-params! {
+quorate::protocol! {
+    /// Flawed ZooKeeper lock: delete does not check the owner.
+    pub protocol ZookeeperBlindDelete;
+    source "a common mistake; the correct lock: documentation of ZooKeeper, ZooKeeper Recipes and Solutions, \
+            https://zookeeper.apache.org/doc/current/recipes.html";
+    modelled "Each step of `get_lock` and `release_lock`, each command and reply; crashes; sessions that end in \
+              time or at any moment; each client wants the lock once";
+    left_out "What is done under the lock. The length of sleeps: timers fire at any moment";
+
     /// The clients of the lock, and their behaviour.
-    pub struct Sizes {
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often `get_lock` tries before it returns False; the scheme tries 10 times.
-        pub tries: usize = 2, in 1..=10;
+        tries = 2 in 1..=10,
         /// Whether `create` raises when there is a node, as in every real client.
-        pub verbatim: bool = false;
+        verbatim = false,
         /// Whether the library opens a new session for a `delete` that was refused because the old one is over.
-        pub renew: bool = false;
+        renew = false,
+    }
+
+    /// The messages, which all locks in ZooKeeper share.
+    type Msg = zookeeper::Msg;
+    /// Their timers.
+    type Timer = zookeeper::Timer;
+    /// The nodes, sessions and watches of ZooKeeper.
+    type Ensemble = Tree;
+
+    let service: Service = Service::new(true, 0, false);
+
+    role client: [Client; params.clients]
+        from Client { phase: Phase::Idle, line: Line::new(0, 0), attempt: 0 };
+    role ensemble: Ensemble from Tree::new(Numbering::default());
+    storage Storage;
+    tagged;
+    asymmetric;
+    history Ledger;
+    properties all_properties();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+        action { Timer::Start | Timer::Work }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ledger::observe::<Self>(step, |_| 0, facts);
+        }
+
+        const GUARDS: &'static [&'static str] = &["timely-sessions"];
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::timely_sessions()]
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default("a late `delete` removes another client's lock", Some("--assume timely-sessions"))
+        }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ZookeeperBlindDelete>;
 
 /// The phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -95,7 +150,7 @@ pub enum Phase {
 
 /// A client. All of it is volatile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
+pub struct Client {
     /// Its phase.
     pub phase: Phase,
     /// Its session.
@@ -104,105 +159,123 @@ pub struct ClientState {
     pub attempt: u8,
 }
 
-/// A caller.
-#[derive(Clone, Debug)]
-pub struct Client {
-    id: Id,
-    ensemble: Id,
-    sizes: Sizes,
+impl Role for Client {
+    /// A client that has crashed after its call does not call again.
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.line.restore(cx.saved());
+        if cx.saved().is_some() {
+            self.phase = Phase::Failed;
+        } else {
+            cx.set_timer(Timer::Start);
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Msg::FromEnsemble(message) = msg {
+            self.on_ensemble(message, cx);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Start => {
+                self.line = self.line.begin(1, cx.out());
+                self.get_lock(cx);
+            }
+            Timer::Wake => self.get_lock(cx),
+            Timer::Work => self.release_lock(cx),
+            Timer::NoReply | Timer::Session(_) | Timer::Ping | Timer::Suspended | Timer::Heartbeat => {}
+        }
+    }
 }
 
-type Output = Out<Member<Client>>;
-
 impl Client {
-    fn ask(&self, me: ClientState, phase: Phase, command: Command, out: &mut Output) -> ClientState {
-        me.line.ask(self.id, self.ensemble, command, out);
-        ClientState { phase, ..me }
+    /// The client ignores events of the session: it learns of them by its next command.
+    fn on_ensemble(&mut self, message: FromEnsemble, cx: &mut Cx) {
+        match message {
+            FromEnsemble::Reply { call, reply } if call == self.line.call(cx.id()) => match (self.phase, reply) {
+                (Phase::Creating | Phase::Deleting, Reply::SessionExpired) => self.session_expired(cx),
+                (Phase::Creating, Reply::Created { .. }) => self.got_lock(cx),
+                (Phase::Creating, Reply::NodeExists) => self.no_lock(cx),
+                (Phase::Deleting, Reply::Ok) => self.phase = Phase::Done,
+                (Phase::Deleting, Reply::NoNode) => self.phase = Phase::Raised,
+                _ => {}
+            },
+            FromEnsemble::Reply { .. } | FromEnsemble::Changed { .. } | FromEnsemble::Expired { .. } => {}
+        }
+    }
+
+    fn ask(&mut self, phase: Phase, command: Command, cx: &mut Cx) {
+        self.line.ask(cx.id(), cx.ensemble, command, cx.out());
+        self.phase = phase;
     }
 
     /// Creates the ephemeral node.
-    fn get_lock(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let attempt = me.attempt + 1;
-        let me = ClientState { attempt, line: me.line.at(attempt), ..me };
-        let data = mark(self.id, me.line.round);
-        self.ask(me, Phase::Creating, Command::Create { path: NewPath::Plain(LOCK), data, ephemeral: true }, out)
+    fn get_lock(&mut self, cx: &mut Cx) {
+        self.attempt += 1;
+        self.line = self.line.at(self.attempt);
+        let data = mark(cx.id(), self.line.round);
+        self.ask(Phase::Creating, Command::Create { path: NewPath::Plain(LOCK), data, ephemeral: true }, cx);
     }
 
     /// Returns True if the node was created.
-    fn got_lock(me: ClientState, out: &mut Output) -> ClientState {
-        out.set_timer(Timer::Work, model_timeout());
-        ClientState { phase: Phase::Critical, attempt: 0, ..me }
+    fn got_lock(&mut self, cx: &mut Cx) {
+        cx.set_timer(Timer::Work);
+        self.phase = Phase::Critical;
+        self.attempt = 0;
     }
 
     /// Sleeps before the next try, and returns False after the last one; taken literally, an exception.
-    fn no_lock(&self, me: ClientState, out: &mut Output) -> ClientState {
-        if self.sizes.verbatim {
-            return ClientState { phase: Phase::Raised, attempt: 0, ..me };
+    fn no_lock(&mut self, cx: &mut Cx) {
+        if cx.params.verbatim {
+            self.phase = Phase::Raised;
+            self.attempt = 0;
+            return;
         }
-        if usize::from(me.attempt) == self.sizes.tries {
-            return ClientState { phase: Phase::Skipped, attempt: 0, ..me };
+        if usize::from(self.attempt) == cx.params.tries {
+            self.phase = Phase::Skipped;
+            self.attempt = 0;
+            return;
         }
-        out.set_timer(Timer::Wake, model_timeout());
-        ClientState { phase: Phase::Sleeping, ..me }
+        cx.set_timer(Timer::Wake);
+        self.phase = Phase::Sleeping;
     }
 
     /// Deletes the node by its name.
-    fn release_lock(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let me = ClientState { line: me.line.at(0), ..me };
-        self.ask(me, Phase::Deleting, Command::Delete { path: Path::Plain(LOCK), guard: None }, out)
+    fn release_lock(&mut self, cx: &mut Cx) {
+        self.line = self.line.at(0);
+        self.ask(Phase::Deleting, Command::Delete { path: Path::Plain(LOCK), guard: None }, cx);
     }
 
     /// The library says that the session is over: by an exception, unless it opens another and sends the same again.
-    fn session_expired(&self, me: ClientState, out: &mut Output) -> ClientState {
-        if me.phase == Phase::Deleting && self.sizes.renew {
-            return self.release_lock(ClientState { line: me.line.reopen(out), ..me }, out);
+    fn session_expired(&mut self, cx: &mut Cx) {
+        if self.phase == Phase::Deleting && cx.params.renew {
+            self.line = self.line.reopen(cx.out());
+            return self.release_lock(cx);
         }
-        ClientState { phase: Phase::Raised, attempt: 0, line: me.line.closed() }
+        self.phase = Phase::Raised;
+        self.attempt = 0;
+        self.line = self.line.closed();
     }
 }
 
-impl LockClient for Client {
-    type State = ClientState;
-
-    fn on_start(&self, saved: Option<Saved>, out: &mut Output) -> ClientState {
-        let line = Line::new(saved.unwrap_or_default(), 0, 0);
-        if saved.is_some() {
-            return ClientState { phase: Phase::Failed, line, attempt: 0 };
-        }
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, line, attempt: 0 }
+impl Role for Ensemble {
+    fn on_start(&mut self, cx: &mut Cx) {
+        cx.service.on_start(self, cx.saved(), cx.out());
     }
 
-    /// The client ignores events of the session: it learns of them by its next command.
-    fn on_ensemble(&self, me: &ClientState, message: FromEnsemble, out: &mut Output) -> Option<ClientState> {
-        match message {
-            FromEnsemble::Reply { call, reply } if call == me.line.call(self.id) => match (me.phase, reply) {
-                (Phase::Creating | Phase::Deleting, Reply::SessionExpired) => Some(self.session_expired(*me, out)),
-                (Phase::Creating, Reply::Created { .. }) => Some(Self::got_lock(*me, out)),
-                (Phase::Creating, Reply::NodeExists) => Some(self.no_lock(*me, out)),
-                (Phase::Deleting, Reply::Ok) => Some(ClientState { phase: Phase::Done, ..*me }),
-                (Phase::Deleting, Reply::NoNode) => Some(ClientState { phase: Phase::Raised, ..*me }),
-                _ => None,
-            },
-            FromEnsemble::Reply { .. } | FromEnsemble::Changed { .. } | FromEnsemble::Expired { .. } => None,
-        }
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        cx.service.on_msg(self, msg, cx.out());
     }
 
-    fn on_written(&self, _: &ClientState, _: Call, _: bool, _: &mut Output) -> Option<ClientState> {
-        None
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        cx.service.on_timer(self, timer, cx.out());
     }
+}
 
-    fn on_timeout(&self, me: &ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
-        match timer {
-            Timer::Start => Some(self.get_lock(ClientState { line: me.line.begin(1, out), ..*me }, out)),
-            Timer::Wake => Some(self.get_lock(*me, out)),
-            Timer::Work => Some(self.release_lock(*me, out)),
-            Timer::NoReply | Timer::Session(_) | Timer::Ping | Timer::Suspended | Timer::Heartbeat => None,
-        }
-    }
-
-    fn outlook(state: &ClientState) -> Outlook {
-        let stance = match state.phase {
+impl Client {
+    fn outlook(&self) -> Outlook {
+        let stance = match self.phase {
             Phase::Idle | Phase::Failed => Stance::Away,
             Phase::Creating | Phase::Deleting => Stance::Waits,
             Phase::Sleeping => Stance::Pauses,
@@ -211,91 +284,28 @@ impl LockClient for Client {
             Phase::Skipped => Stance::GaveUp,
             Phase::Raised => Stance::Raised,
         };
-        Outlook { round: state.line.round, session: state.line.session, stance }
+        Outlook { round: self.line.round, session: self.line.session, stance }
     }
 }
 
-/// The lock by one ephemeral node, which any client may delete.
-#[derive(Debug)]
-pub struct ZookeeperBlindDelete {
-    sizes: Sizes,
-}
-
 impl Lock for ZookeeperBlindDelete {
-    fn stance(state: &StateOf<Self>) -> Option<Stance> {
-        properties::stance::<Client>(state)
+    fn stance(state: &State) -> Option<Stance> {
+        if let State::Client(client) = state { Some(client.outlook().stance) } else { None }
     }
 }
 
 impl ZookeeperClients for ZookeeperBlindDelete {
-    type Client = Client;
+    fn view(state: &State) -> View<'_> {
+        match state {
+            State::Client(client) => View::Client(client.outlook()),
+            State::Ensemble(tree) => View::Ensemble(tree),
+        }
+    }
 }
 
-impl Protocol for ZookeeperBlindDelete {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "zookeeper-blind-delete",
-        title: "Flawed ZooKeeper lock: delete does not check the owner",
-        source: "a common mistake; the correct lock: documentation of ZooKeeper, ZooKeeper Recipes and Solutions, \
-                 https://zookeeper.apache.org/doc/current/recipes.html",
-        modelled: "Each step of `get_lock` and `release_lock`, each command and reply; crashes; sessions that end in time \
-                   or at any moment; each client wants the lock once",
-        left_out: "What is done under the lock. The length of sleeps: timers fire at any moment",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member<Client>;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member<Client>> {
-        let ensemble = Id::from(self.sizes.clients);
-        let rules = Ensemble { ends_sessions: true, timeout: 0 };
-        let client = |ix: usize| Member::Client(Client { id: Id::from(ix), ensemble, sizes: self.sizes.clone() });
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(client))
-            .role("ensemble", [Member::Ensemble { rules, numbering: Numbering::default(), has_heartbeat: false }])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
-        ledger::observe(step, |_: &ClientState| 0, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        let mut properties =
-            vec![properties::no_raise(), mutual_exclusion(), properties::no_wrong_delete(), properties::retry()];
-        properties.extend([handover(), all_done(), properties::expiry(), properties::retries_end()]);
-        properties
-    }
-
-    fn hints(_: &Self::Params, _: &Environment) -> Hints {
-        Hints::default()
-            .violated_by_default("a late `delete` removes another client's lock", Some("--assume timely-sessions"))
-    }
-
-    const GUARDS: &'static [&'static str] = &["timely-sessions"];
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::timely_sessions()]
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timer => "{timer}",
-        }
-        action { Timer::Start | Timer::Work }
-        note {
-            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
-        }
-    }
+fn all_properties() -> Vec<Property<ZookeeperBlindDelete>> {
+    let mut properties =
+        vec![properties::no_raise(), mutual_exclusion(), properties::no_wrong_delete(), properties::retry()];
+    properties.extend([handover(), all_done(), properties::expiry(), properties::retries_end()]);
+    properties
 }

@@ -8,28 +8,26 @@ use std::io;
 use std::time::Duration;
 
 use quorate::Id;
-use quorate::model::{Gather, Protocol};
+use quorate::model::{Deviations, Gather, Protocol};
 
 use super::client::{self, BAD_VERSION, NO_NODE, NODE_EXISTS, OpCode, Response, SESSION_EXPIRED, create};
 use super::commands::{Operation, Target};
 use super::jute::Writer;
 use crate::conform::clock::TTL_TICKS;
-use crate::conform::node::Node;
+use crate::conform::node::{Node, default_params};
 use crate::conform::process::Port;
 use crate::conform::quorum::{ELECTION_TICKS, Event};
 use crate::conform::store::{Client, Replies};
-use crate::locks::zookeeper::{Member, Msg, State, ZookeeperLock};
-use crate::stores::Numbering;
-use crate::stores::zookeeper::{
-    Call, Command, Ensemble, FromEnsemble, Mark, NewPath, Path, Reply, Request, Session, Znode,
-};
+use crate::locks::zookeeper::Msg;
+use crate::locks::zookeeper::queue::{Member, Sizes, State, ZookeeperQueue};
+use crate::stores::zookeeper::{Call, Command, FromEnsemble, Mark, NewPath, Path, Reply, Request, Session, Znode};
 
 const LOCK: &str = "lock";
 
 pub(super) struct Run {
     prefix: String,
     timeout: Duration,
-    model: Node<<ZookeeperLock as Protocol>::Actor>,
+    model: Node<Member>,
     /// The session of each client, with its identifier in the model.
     clients: [Option<(client::Session, Call)>; 2],
     /// All sessions so far, by the server's id.
@@ -42,15 +40,21 @@ pub(super) struct Run {
 
 impl Run {
     pub(super) fn new(prefix: String, timeout: Duration) -> Self {
-        let rules = Ensemble { ends_sessions: true, timeout: TTL_TICKS };
-        let ensemble = Member::Ensemble { rules, numbering: Numbering::default(), has_heartbeat: true };
-        let model = Node::start(Id::from(Client::ALL.len()), ensemble);
+        let params = Sizes {
+            clients: Client::ALL.len(),
+            sessions_end: true,
+            session_timeout: TTL_TICKS.into(),
+            elections: true,
+            ..default_params()
+        };
+        let lock = ZookeeperQueue::new(params, Deviations::none()).expect("the parameters are valid");
+        let model = Node::start(lock.ensemble, Member::new(&lock));
         let paths = [(Path::Plain(LOCK), format!("{prefix}/{LOCK}"))].gather();
         Self { prefix, timeout, model, clients: [None, None], sessions: BTreeMap::new(), created: Vec::new(), paths }
     }
 
     pub(super) fn apply(&mut self, event: Event, leader: &Port) -> io::Result<()> {
-        let tick_clock = |state: &mut State<_>| {
+        let tick_clock = |state: &mut State| {
             if let State::Ensemble(tree) = state {
                 tree.tick();
             }

@@ -1,6 +1,11 @@
 //! A lock in ZooKeeper by a queue of ephemeral nodes. Each client watches its predecessor, so that a release wakes one
 //! client.
 //!
+//! How can a release wake one client, and not all that wait?
+//!
+//! A, B and C create the nodes 1, 2 and 3. A holds the lock, B watches node 1, and C watches node 2. If B's session
+//! ends, C lists the nodes again, finds node 1 before its own, and watches that.
+//!
 //! Source: Hunt, Konar, Junqueira and Reed, "ZooKeeper" (2010), 2.4, "Simple Locks without Herd Effect"; the recipes
 //! page (the mark in the name, by which a client finds its node when the reply to `create` was lost). Fencing by the
 //! number of the node: Burrows, "The Chubby lock service" (2006), 2.4. What a suspended connection is, and that a lock
@@ -15,18 +20,16 @@
 //! [`lease`](crate::locks::lease)); socket errors, which only suspend a connection sooner; waiting for Curator's
 //! `LOST`, which equals a longer `silence`; the loss of a message on an open connection, which TCP prevents.
 
-use quorate::model::{Assumption, Deviations, Environment, Facts, Hints, Node, Property, Step, World};
-use quorate::{Id, Out};
+use quorate::model::{Assumption, Environment, Facts, Hints, Node, Property, Step, World};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
 use super::properties::{self, Wait, ZookeeperClients};
-use super::{Fact, Ledger, Line, LockClient, Member, Outlook, Saved, State, Timer, ledger, mark, numbering};
+use super::{Fact, Fence, Ledger, Line, Outlook, Service, Storage, View, ledger, mark, numbering};
 use crate::locks::properties::{
-    Lock, Stance, StateOf, all_done, believes, contention, deadlock_free, handover, lockout_free, mutual_exclusion,
-    no_waiter, refusal,
+    Lock, Stance, all_done, believes, contention, deadlock_free, handover, lockout_free, mutual_exclusion, no_waiter,
+    refusal,
 };
-use crate::stores::zookeeper::{Call, Command, Ensemble, FromEnsemble, NewPath, Path, Reply};
+use crate::stores::zookeeper::{Call, Command, FromEnsemble, NewPath, Path, Reply, Tree};
 
 quorate::protocol! {
     /// Lock in ZooKeeper by a queue of ephemeral nodes.
@@ -92,14 +95,23 @@ quorate::protocol! {
     require params.silence == 0 || params.rounds > 0,
         "`silence` needs `rounds` of at least 1, because each round opens a session";
 
-    role client: [Member<Client>; params.clients] =
-        Member::Client(Client { id, ensemble, resource, sizes: params.clone(), deviations });
-    role ensemble: Member<Client> = Member::Ensemble {
-        rules: Ensemble { ends_sessions: params.sessions_end, timeout: params.session_timeout as u8 },
-        numbering: numbering(params.rounds, params.clients),
-        has_heartbeat: protocol.notices_elections(),
-    };
-    role resource: Member<Client> = Member::Resource { fencing: !deviations.has(Deviation::NoFencing) };
+    /// The messages, which all locks in ZooKeeper share.
+    type Msg = super::Msg;
+    /// Their timers.
+    type Timer = super::Timer;
+    /// The nodes, sessions and watches of ZooKeeper.
+    type Ensemble = Tree;
+    /// The state of the resource.
+    type Resource = Fence;
+
+    let service: Service = Service::new(params.sessions_end, params.session_timeout, params.elections);
+
+    role client: [Client; params.clients]
+        from Client { phase: Phase::Idle, line: Line::new(params.resends, params.silence), node: None, looks: 0 };
+    role ensemble: Ensemble from Tree::new(numbering(params.rounds, params.clients));
+    role resource: Resource from Fence::default();
+    storage Storage;
+    tagged;
     symmetric client;
     history Ledger;
     properties all_properties();
@@ -122,20 +134,14 @@ quorate::protocol! {
     }
 
     impl {
-        fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             // Numbers that wrap around have no order.
             let counted = self.params.rounds > 0;
-            let number = |client: &ClientState| client.node.filter(|_| counted).map_or(0, number);
-            ledger::observe(step, number, facts);
-        }
-
-        /// The ensemble counts ticks in which its leader does not run.
-        fn tick_clock(&self, _: Id, state: &mut StateOf<Self>) {
-            if let State::Ensemble(tree) = state
-                && self.notices_elections()
-            {
-                tree.tick();
-            }
+            let number = |state: &State| match state {
+                State::Client(Client { node: Some(node), .. }) if counted => number(*node),
+                _ => 0,
+            };
+            ledger::observe::<Self>(step, number, facts);
         }
 
         const GUARDS: &'static [&'static str] = &["timely-sessions", "patient-clients"];
@@ -145,7 +151,9 @@ quorate::protocol! {
             let calls = |world: &World<'_, Self>| {
                 world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
             };
-            let stranded = |world: &World<'_, Self>| properties::stranded(&world.nodes, &world.in_flight, wait_of);
+            let stranded = |world: &World<'_, Self>| {
+                properties::stranded::<Self>(&world.nodes, &world.in_flight, wait_of)
+            };
             let enough_resends = properties::enough_resends(|lock: &Self| lock.params.resends, stranded);
             vec![properties::timely_sessions(), properties::patient_clients(calls), enough_resends]
         }
@@ -167,6 +175,9 @@ quorate::protocol! {
         }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ZookeeperQueue>;
 
 /// The phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
@@ -204,7 +215,7 @@ pub enum Phase {
 
 /// The state of a client. A crash loses all of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
-pub struct ClientState {
+pub struct Client {
     /// The current phase.
     pub phase: Phase,
     /// Round, session, connection.
@@ -224,149 +235,197 @@ fn is_zero(looks: &u8) -> bool {
     *looks == 0
 }
 
-/// A client.
-#[derive(Clone, Debug)]
-pub struct Client {
-    id: Id,
-    ensemble: Id,
-    resource: Id,
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-type Output = Out<Member<Client>>;
-
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Client {
+    /// After a crash, the client's old node remains until its session expires.
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.line.restore(cx.saved());
+        self.round_over(Phase::Failed, cx);
     }
 
-    fn ask(&self, me: ClientState, phase: Phase, command: Command, out: &mut Output) -> ClientState {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        match msg {
+            Msg::FromEnsemble(message) => self.on_ensemble(message, cx),
+            Msg::Written { call, accepted } => self.on_written(call, accepted, cx),
+            Msg::Request(_) | Msg::Write(_) => {}
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Start => self.acquire(cx),
+            Timer::Work => self.work(cx),
+            Timer::NoReply => self.ask_again(cx),
+            Timer::Wake => self.leave(cx),
+            Timer::Suspended => self.suspended(cx),
+            Timer::Ping => {
+                self.line.ping(cx.id(), cx.ensemble, cx.out());
+            }
+            Timer::Session(_) | Timer::Heartbeat => {}
+        }
+    }
+}
+
+impl Client {
+    fn on_ensemble(&mut self, message: FromEnsemble, cx: &mut Cx) {
+        let session = self.line.session_of(cx.id());
+        match message {
+            FromEnsemble::Reply { call, reply } if self.line.is_on(call, cx.id()) => {
+                self.line.count_silence(cx.out());
+                if call == self.line.call(cx.id()) {
+                    self.on_reply(&reply, cx);
+                }
+            }
+            FromEnsemble::Changed { session: told, path } if told == session => match self.phase {
+                Phase::Asking(watched) | Phase::Watching(watched) if watched == path => {
+                    self.line.end_silence(cx.out());
+                    self.woken(cx);
+                }
+                _ => {}
+            },
+            FromEnsemble::Expired { session: told } if told == session && self.line.open => self.cut_off(cx),
+            FromEnsemble::Reply { .. } | FromEnsemble::Changed { .. } | FromEnsemble::Expired { .. } => {}
+        }
+    }
+
+    fn on_written(&mut self, call: Call, accepted: bool, cx: &mut Cx) {
+        if self.phase == Phase::Writing && call == self.line.call(cx.id()) {
+            self.line.heard(cx.out());
+            self.release(accepted, cx);
+        }
+    }
+
+    fn ask(&mut self, phase: Phase, command: Command, cx: &mut Cx) {
         let step = match phase {
             Phase::Seeking => 1,
             Phase::Leaving => 2,
             Phase::Deleting { .. } => 3,
-            Phase::Listing => 4 + 2 * me.looks,
-            Phase::Asking(_) => 5 + 2 * me.looks,
+            Phase::Listing => 4 + 2 * self.looks,
+            Phase::Asking(_) => 5 + 2 * self.looks,
             _ => 0,
         };
-        let line = me.line.at(step);
-        line.ask(self.id, self.ensemble, command, out);
-        ClientState { phase, line, ..me }
+        self.line = self.line.at(step);
+        self.line.ask(cx.id(), cx.ensemble, command, cx.out());
+        self.phase = phase;
     }
 
     /// The caller wants the lock. Recipe, step 1: `create` of an ephemeral node with a number.
-    fn acquire(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let me = ClientState { line: me.line.begin(self.sizes.rounds, out), node: None, ..me };
-        me.line.count_silence(out);
-        self.create(me, out)
+    fn acquire(&mut self, cx: &mut Cx) {
+        self.line = self.line.begin(cx.params.rounds, cx.out());
+        self.node = None;
+        self.line.count_silence(cx.out());
+        self.create(cx);
     }
 
-    fn create(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let data = mark(self.id, me.line.round);
-        let prefix = (!self.breaks(Deviation::NoMark)).then_some(data);
-        let ephemeral = !self.breaks(Deviation::NotEphemeral);
-        self.ask(me, Phase::Creating, Command::Create { path: NewPath::Queued(prefix), data, ephemeral }, out)
+    fn create(&mut self, cx: &mut Cx) {
+        let data = mark(cx.id(), self.line.round);
+        let prefix = (!cx.has(Deviation::NoMark)).then_some(data);
+        let ephemeral = !cx.has(Deviation::NotEphemeral);
+        self.ask(Phase::Creating, Command::Create { path: NewPath::Queued(prefix), data, ephemeral }, cx);
     }
 
     /// Step 2: `getChildren`, without a watch.
-    fn list(&self, me: ClientState, out: &mut Output) -> ClientState {
-        self.ask(me, Phase::Listing, Command::Children, out)
+    fn list(&mut self, cx: &mut Cx) {
+        self.ask(Phase::Listing, Command::Children, cx);
     }
 
     /// It checks again which node is first.
-    fn list_again(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let looks = if self.sizes.rounds == 0 { 0 } else { me.looks + 1 };
-        self.list(ClientState { looks, ..me }, out)
+    fn list_again(&mut self, cx: &mut Cx) {
+        self.looks = if cx.params.rounds == 0 { 0 } else { self.looks + 1 };
+        self.list(cx);
     }
 
     /// Step 3: the client whose node is first has the lock. Step 4: any other asks for a watch on the node before its
     /// own.
-    fn listed(&self, me: ClientState, children: &[Path], out: &mut Output) -> ClientState {
-        let mine = me.node.expect("a listing client has a node");
-        let before = children.iter().filter_map(|path| Some((self.distance(*path, mine)?, *path)));
-        let after = children.iter().filter_map(|path| Some((self.distance(mine, *path)?, *path)));
-        let Some((_, nearest)) = before.clone().min() else { return Self::hold(me, out) };
-        let path = if self.breaks(Deviation::WatchLowest) {
+    fn listed(&mut self, children: &[Path], cx: &mut Cx) {
+        let mine = self.node.expect("a listing client has a node");
+        let before = children.iter().filter_map(|path| Some((Self::distance(*path, mine, cx)?, *path)));
+        let after = children.iter().filter_map(|path| Some((Self::distance(mine, *path, cx)?, *path)));
+        let Some((_, nearest)) = before.clone().min() else { return self.hold(cx) };
+        let path = if cx.has(Deviation::WatchLowest) {
             before.max().map_or(nearest, |(_, lowest)| lowest)
-        } else if self.breaks(Deviation::WatchLast) {
+        } else if cx.has(Deviation::WatchLast) {
             after.max().map_or(nearest, |(_, last)| last)
         } else {
             nearest
         };
-        self.ask(me, Phase::Asking(path), Command::Exists { path, watch: true }, out)
+        self.ask(Phase::Asking(path), Command::Exists { path, watch: true }, cx);
     }
 
     /// The distance between two nodes in the queue. Only their numbers count, because the prefixes are unordered.
-    fn distance(&self, before: Path, after: Path) -> Option<u32> {
-        if self.breaks(Deviation::SortByName) {
+    fn distance(before: Path, after: Path, cx: &Cx) -> Option<u32> {
+        if cx.has(Deviation::SortByName) {
             return (prefix(before) > prefix(after)).then_some(1);
         }
-        numbering(self.sizes.rounds, self.sizes.clients).distance(number(before), number(after))
+        numbering(cx.params.rounds, cx.params.clients).distance(number(before), number(after))
     }
 
     /// Step 5: if the node was gone before the watch was set, nothing will wake this client: it checks again.
-    fn looked(&self, me: ClientState, path: Path, there: bool, out: &mut Output) -> ClientState {
-        if there || self.breaks(Deviation::NoRecheck) {
-            me.line.listen(out);
-            if self.breaks(Deviation::LosePatience) {
-                out.set_timer(Timer::Wake, model_timeout());
+    fn looked(&mut self, path: Path, there: bool, cx: &mut Cx) {
+        if there || cx.has(Deviation::NoRecheck) {
+            self.line.listen(cx.out());
+            if cx.has(Deviation::LosePatience) {
+                cx.set_timer(Timer::Wake);
             }
-            return ClientState { phase: Phase::Watching(path), ..me };
+            self.phase = Phase::Watching(path);
+            return;
         }
-        self.list_again(me, out)
+        self.list_again(cx);
     }
 
     /// Gives up its place after a timeout. Only with `lose-patience`.
-    fn leave(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let path = me.node.expect("a waiting client has a node");
-        self.ask(me, Phase::Leaving, Command::Delete { path, guard: None }, out)
+    fn leave(&mut self, cx: &mut Cx) {
+        let path = self.node.expect("a waiting client has a node");
+        self.ask(Phase::Leaving, Command::Delete { path, guard: None }, cx);
     }
 
     /// Step 6: the node is gone, and this client checks whether it is first: the one before may have died waiting.
-    fn woken(&self, me: ClientState, out: &mut Output) -> ClientState {
-        me.line.heard(out);
-        out.cancel_timer(Timer::Wake);
-        if self.breaks(Deviation::AssumeOnWatch) {
-            return Self::hold(me, out);
+    fn woken(&mut self, cx: &mut Cx) {
+        self.line.heard(cx.out());
+        cx.cancel_timer(Timer::Wake);
+        if cx.has(Deviation::AssumeOnWatch) {
+            return self.hold(cx);
         }
-        self.list_again(me, out)
+        self.list_again(cx);
     }
 
-    fn hold(me: ClientState, out: &mut Output) -> ClientState {
-        out.set_timer(Timer::Work, model_timeout());
-        ClientState { phase: Phase::Holding, looks: 0, ..me }
+    fn hold(&mut self, cx: &mut Cx) {
+        cx.set_timer(Timer::Work);
+        self.phase = Phase::Holding;
+        self.looks = 0;
     }
 
     /// The caller writes, with the number of its node, and waits for the acknowledgement before it releases.
-    fn work(&self, me: ClientState, out: &mut Output) -> ClientState {
-        let grant = number(me.node.expect("a holder has a node"));
-        me.line.write(self.id, self.resource, if self.sizes.rounds == 0 { 0 } else { grant }, out);
-        ClientState { phase: Phase::Writing, ..me }
+    fn work(&mut self, cx: &mut Cx) {
+        let grant = number(self.node.expect("a holder has a node"));
+        self.line.write(cx.id(), cx.resource, if cx.params.rounds == 0 { 0 } else { grant }, cx.out());
+        self.phase = Phase::Writing;
     }
 
     /// The caller is done, and deletes its node. No other node ever has that name.
-    fn release(&self, me: ClientState, accepted: bool, out: &mut Output) -> ClientState {
-        let path = me.node.expect("a releasing client has a node");
-        self.ask(me, Phase::Deleting { accepted }, Command::Delete { path, guard: None }, out)
+    fn release(&mut self, accepted: bool, cx: &mut Cx) {
+        let path = self.node.expect("a releasing client has a node");
+        self.ask(Phase::Deleting { accepted }, Command::Delete { path, guard: None }, cx);
     }
 
     /// Ends a round.
-    fn round_over(&self, me: ClientState, phase: Phase, out: &mut Output) -> ClientState {
-        let me = ClientState { phase, line: me.line.at(0).at_rest(out), node: None, looks: 0 };
-        if me.line.was_last(self.sizes.rounds) {
-            return me;
+    fn round_over(&mut self, phase: Phase, cx: &mut Cx) {
+        self.phase = phase;
+        self.line = self.line.at(0).at_rest(cx.out());
+        self.node = None;
+        self.looks = 0;
+        if self.line.was_last(cx.params.rounds) {
+            return;
         }
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, ..me }
+        cx.set_timer(Timer::Start);
+        self.phase = Phase::Idle;
     }
 
     /// The session has expired, so the client has lost its node and the lock.
-    fn cut_off(&self, me: ClientState, out: &mut Output) -> Option<ClientState> {
-        let me = ClientState { line: me.line.closed(), ..me };
-        match me.phase {
-            Phase::Idle | Phase::Done | Phase::Refused | Phase::Failed => Some(me),
-            Phase::Deleting { accepted } => Some(self.released(me, accepted, out)),
+    fn cut_off(&mut self, cx: &mut Cx) {
+        self.line = self.line.closed();
+        match self.phase {
+            Phase::Idle | Phase::Done | Phase::Refused | Phase::Failed => {}
+            Phase::Deleting { accepted } => self.released(accepted, cx),
             Phase::Creating
             | Phase::Seeking
             | Phase::Listing
@@ -375,86 +434,90 @@ impl Client {
             | Phase::Leaving
             | Phase::Holding
             | Phase::Writing => {
-                out.cancel_timer(Timer::Work);
-                out.cancel_timer(Timer::Wake);
-                me.line.heard(out);
-                Some(self.round_over(me, Phase::Failed, out))
+                cx.cancel_timer(Timer::Work);
+                cx.cancel_timer(Timer::Wake);
+                self.line.heard(cx.out());
+                self.round_over(Phase::Failed, cx);
             }
         }
     }
 
     /// The connection is suspended, and the session may have expired (Curator, Tech Note 12). A holder stops until it
     /// has reconnected and checked its node. If no reconnection is left, the round ends.
-    fn suspended(&self, me: ClientState, out: &mut Output) -> Option<ClientState> {
-        let holds = matches!(me.phase, Phase::Holding | Phase::Writing);
-        if holds && self.breaks(Deviation::KeepLockWhenSuspended) {
-            return None;
+    fn suspended(&mut self, cx: &mut Cx) {
+        let holds = matches!(self.phase, Phase::Holding | Phase::Writing);
+        if holds && cx.has(Deviation::KeepLockWhenSuspended) {
+            return;
         }
-        if me.line.resends_left == 0 {
-            return self.cut_off(me, out);
+        if self.line.resends_left == 0 {
+            return self.cut_off(cx);
         }
-        out.cancel_timer(Timer::Work);
-        let phase = if holds { Phase::Listing } else { me.phase };
-        self.ask_again(ClientState { phase, ..me }, out)
+        cx.cancel_timer(Timer::Work);
+        self.phase = if holds { Phase::Listing } else { self.phase };
+        self.ask_again(cx);
     }
 
-    fn released(&self, me: ClientState, accepted: bool, out: &mut Output) -> ClientState {
-        self.round_over(me, if accepted { Phase::Done } else { Phase::Refused }, out)
+    fn released(&mut self, accepted: bool, cx: &mut Cx) {
+        self.round_over(if accepted { Phase::Done } else { Phase::Refused }, cx);
     }
 
     /// Reconnects and resends after a timeout. `create` is not resent: the mark in the node's name shows whether it was
     /// executed.
-    fn ask_again(&self, me: ClientState, out: &mut Output) -> Option<ClientState> {
-        let keeps_session = !self.breaks(Deviation::FormerSession);
-        let line = if keeps_session { me.line.reconnected() } else { me.line.abandoned(out) };
-        let me = ClientState { line, ..me };
-        line.count_silence(out);
-        out.cancel_timer(Timer::Wake);
-        match me.phase {
-            Phase::Creating if self.breaks(Deviation::NoMark) => Some(self.create(me, out)),
-            Phase::Creating | Phase::Seeking => Some(self.ask(me, Phase::Seeking, Command::Children, out)),
-            Phase::Listing | Phase::Asking(_) | Phase::Watching(_) => Some(self.list(me, out)),
-            Phase::Leaving => Some(self.leave(me, out)),
-            Phase::Writing => Some(self.work(me, out)),
-            Phase::Deleting { accepted } if self.breaks(Deviation::ForgetRelease) => {
-                Some(self.released(me, accepted, out))
-            }
-            Phase::Deleting { accepted } => Some(self.release(me, accepted, out)),
-            Phase::Idle | Phase::Holding | Phase::Done | Phase::Refused | Phase::Failed => None,
+    fn ask_again(&mut self, cx: &mut Cx) {
+        let keeps_session = !cx.has(Deviation::FormerSession);
+        let before = self.line;
+        self.line = if keeps_session { self.line.reconnected() } else { self.line.abandoned(cx.out()) };
+        self.line.count_silence(cx.out());
+        cx.cancel_timer(Timer::Wake);
+        match self.phase {
+            Phase::Creating if cx.has(Deviation::NoMark) => self.create(cx),
+            Phase::Creating | Phase::Seeking => self.ask(Phase::Seeking, Command::Children, cx),
+            Phase::Listing | Phase::Asking(_) | Phase::Watching(_) => self.list(cx),
+            Phase::Leaving => self.leave(cx),
+            Phase::Writing => self.work(cx),
+            Phase::Deleting { accepted } if cx.has(Deviation::ForgetRelease) => self.released(accepted, cx),
+            Phase::Deleting { accepted } => self.release(accepted, cx),
+            // No request is open, so the client keeps its connection.
+            Phase::Idle | Phase::Holding | Phase::Done | Phase::Refused | Phase::Failed => self.line = before,
         }
     }
 
-    fn on_reply(&self, me: ClientState, reply: &Reply, out: &mut Output) -> Option<ClientState> {
-        match (me.phase, reply) {
-            (_, Reply::SessionExpired) => self.cut_off(me, out),
+    fn on_reply(&mut self, reply: &Reply, cx: &mut Cx) {
+        match (self.phase, reply) {
+            (_, Reply::SessionExpired) => self.cut_off(cx),
             (Phase::Creating, Reply::Created { path, .. }) => {
-                me.line.heard(out);
-                Some(self.list(ClientState { node: Some(*path), ..me }, out))
+                self.line.heard(cx.out());
+                self.node = Some(*path);
+                self.list(cx);
             }
             (Phase::Seeking, Reply::Children(children)) => {
-                me.line.heard(out);
-                match children.iter().find(|path| prefix(**path) == Some(mark(self.id, me.line.round))) {
-                    Some(path) => Some(self.listed(ClientState { node: Some(*path), ..me }, children, out)),
-                    None => Some(self.create(me, out)),
+                self.line.heard(cx.out());
+                match children.iter().find(|path| prefix(**path) == Some(mark(cx.id(), self.line.round))) {
+                    Some(path) => {
+                        self.node = Some(*path);
+                        self.listed(children, cx);
+                    }
+                    None => self.create(cx),
                 }
             }
             (Phase::Listing, Reply::Children(children)) => {
-                me.line.heard(out);
-                Some(self.listed(me, children, out))
+                self.line.heard(cx.out());
+                self.listed(children, cx);
             }
             (Phase::Asking(asked), Reply::Exists { path, there }) if asked == *path => {
-                me.line.heard(out);
-                Some(self.looked(me, *path, *there, out))
+                self.line.heard(cx.out());
+                self.looked(*path, *there, cx);
             }
             (Phase::Leaving, Reply::Ok | Reply::NoNode) => {
-                me.line.heard(out);
-                Some(self.create(ClientState { node: None, ..me }, out))
+                self.line.heard(cx.out());
+                self.node = None;
+                self.create(cx);
             }
             (Phase::Deleting { accepted }, Reply::Ok | Reply::NoNode) => {
-                me.line.heard(out);
-                Some(self.released(me, accepted, out))
+                self.line.heard(cx.out());
+                self.released(accepted, cx);
             }
-            _ => None,
+            _ => {}
         }
     }
 }
@@ -474,7 +537,9 @@ fn prefix(path: Path) -> Option<crate::stores::zookeeper::Mark> {
     }
 }
 
-fn wait_of(me: &ClientState) -> Option<(Line, Wait)> {
+/// What a node waits for, if it is a client.
+fn wait_of(state: &State) -> Option<(Line, Wait)> {
+    let State::Client(me) = state else { return None };
     match me.phase {
         Phase::Watching(path) => Some((me.line, Wait::Event(path))),
         Phase::Creating
@@ -488,73 +553,8 @@ fn wait_of(me: &ClientState) -> Option<(Line, Wait)> {
     }
 }
 
-impl LockClient for Client {
-    type State = ClientState;
-
-    /// After a crash, the client's old node remains until its session expires.
-    fn on_start(&self, saved: Option<Saved>, out: &mut Output) -> ClientState {
-        let line = Line::new(saved.unwrap_or_default(), self.sizes.resends, self.sizes.silence);
-        self.round_over(ClientState { phase: Phase::Failed, line, node: None, looks: 0 }, Phase::Failed, out)
-    }
-
-    fn on_ensemble(&self, me: &ClientState, message: FromEnsemble, out: &mut Output) -> Option<ClientState> {
-        let session = me.line.session_of(self.id);
-        match message {
-            FromEnsemble::Reply { call, reply } if me.line.is_on(call, self.id) => {
-                me.line.count_silence(out);
-                if call == me.line.call(self.id) { self.on_reply(*me, &reply, out) } else { None }
-            }
-            FromEnsemble::Changed { session: told, path } if told == session => match me.phase {
-                Phase::Asking(watched) | Phase::Watching(watched) if watched == path => {
-                    me.line.end_silence(out);
-                    Some(self.woken(*me, out))
-                }
-                _ => None,
-            },
-            FromEnsemble::Expired { session: told } if told == session && me.line.open => self.cut_off(*me, out),
-            FromEnsemble::Reply { .. } | FromEnsemble::Changed { .. } | FromEnsemble::Expired { .. } => None,
-        }
-    }
-
-    fn on_written(&self, me: &ClientState, call: Call, accepted: bool, out: &mut Output) -> Option<ClientState> {
-        let mine = me.phase == Phase::Writing && call == me.line.call(self.id);
-        mine.then(|| {
-            me.line.heard(out);
-            self.release(*me, accepted, out)
-        })
-    }
-
-    fn on_timeout(&self, me: &ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
-        match timer {
-            Timer::Start => Some(self.acquire(*me, out)),
-            Timer::Work => Some(self.work(*me, out)),
-            Timer::NoReply => self.ask_again(*me, out),
-            Timer::Wake => Some(self.leave(*me, out)),
-            Timer::Suspended => self.suspended(*me, out),
-            Timer::Ping => {
-                me.line.ping(self.id, self.ensemble, out);
-                None
-            }
-            Timer::Session(_) | Timer::Heartbeat => None,
-        }
-    }
-
-    fn outlook(state: &ClientState) -> Outlook {
-        let stance = match state.phase {
-            Phase::Idle | Phase::Failed => Stance::Away,
-            Phase::Creating | Phase::Seeking | Phase::Listing | Phase::Asking(_) | Phase::Leaving => Stance::Waits,
-            Phase::Deleting { .. } => Stance::Waits,
-            Phase::Watching(_) => Stance::Pauses,
-            Phase::Holding | Phase::Writing => Stance::Believes,
-            Phase::Done => Stance::Done,
-            Phase::Refused => Stance::Refused,
-        };
-        Outlook { round: state.line.round, session: state.line.session, stance }
-    }
-}
-
 /// Whether a node is a client that waits to have the lock.
-fn asks(node: &Node<'_, Member<Client>>) -> bool {
+fn asks(node: &Node<'_, Member>) -> bool {
     match node.state {
         Some(State::Client(client)) => match client.phase {
             Phase::Creating
@@ -575,25 +575,71 @@ fn asks(node: &Node<'_, Member<Client>>) -> bool {
     }
 }
 
-impl Lock for ZookeeperQueue {
-    fn stance(state: &StateOf<Self>) -> Option<Stance> {
-        properties::stance::<Client>(state)
+impl Role for Ensemble {
+    fn on_start(&mut self, cx: &mut Cx) {
+        cx.service.on_start(self, cx.saved(), cx.out());
     }
 
-    fn has_released(&self, state: &StateOf<Self>) -> bool {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        cx.service.on_msg(self, msg, cx.out());
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        cx.service.on_timer(self, timer, cx.out());
+    }
+
+    fn on_tick(&mut self, lock: &ZookeeperQueue) {
+        lock.service.on_tick(self);
+    }
+}
+
+impl Role for Resource {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Storage::Resource(fence)) = cx.saved() {
+            *self = *fence;
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Msg::Write(write) = msg {
+            self.write(!cx.has(Deviation::NoFencing), cx.sender(), write, cx.out());
+        }
+    }
+}
+
+impl Client {
+    fn outlook(&self) -> Outlook {
+        let stance = match self.phase {
+            Phase::Idle | Phase::Failed => Stance::Away,
+            Phase::Creating | Phase::Seeking | Phase::Listing | Phase::Asking(_) | Phase::Leaving => Stance::Waits,
+            Phase::Deleting { .. } => Stance::Waits,
+            Phase::Watching(_) => Stance::Pauses,
+            Phase::Holding | Phase::Writing => Stance::Believes,
+            Phase::Done => Stance::Done,
+            Phase::Refused => Stance::Refused,
+        };
+        Outlook { round: self.line.round, session: self.line.session, stance }
+    }
+}
+
+impl Lock for ZookeeperQueue {
+    fn stance(state: &State) -> Option<Stance> {
+        if let State::Client(client) = state { Some(client.outlook().stance) } else { None }
+    }
+
+    fn has_released(&self, state: &State) -> bool {
         let State::Client(client) = state else { return false };
         client.phase == Phase::Done || self.params.rounds == 0 && matches!(client.phase, Phase::Deleting { .. })
     }
 }
 
 impl ZookeeperClients for ZookeeperQueue {
-    type Client = Client;
-}
-
-impl ZookeeperQueue {
-    /// Whether sessions end by the clock, and an election gives them their whole timeout again.
-    fn notices_elections(&self) -> bool {
-        self.params.elections && self.params.sessions_end && self.params.session_timeout > 0
+    fn view(state: &State) -> View<'_> {
+        match state {
+            State::Client(client) => View::Client(client.outlook()),
+            State::Ensemble(tree) => View::Ensemble(tree),
+            State::Resource(_) => View::Resource,
+        }
     }
 }
 
