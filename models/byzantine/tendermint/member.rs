@@ -1,39 +1,42 @@
-//! Validators and liars as one actor.
+//! Correct validators and liars as one role.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::validator::{Commands, Validator, ValidatorState};
+use super::{Choice, Cx, Msg, Role, Timer, Validator};
 
-/// A validator that lies. It takes no steps: its messages are choices of their receivers.
-#[derive(Clone, Debug)]
-pub struct Liar;
-
-impl Role for Liar {
-    type Commands = Commands;
-    type State = ();
-
-    fn on_start(&self, _: Id, _: Option<&ValidatorState>, _: &mut Out<Commands>) {}
+/// A member of the validator set.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[serde(untagged)]
+#[allow(clippy::large_enum_variant, reason = "most are correct")]
+pub enum Participant {
+    /// It follows the protocol.
+    Correct(Validator),
+    /// It lies. It takes no steps: its messages are choices of their receivers.
+    Liar,
 }
 
-quorate::roles! {
-    /// A member of the validator set.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It follows the protocol.
-        Correct(Validator),
-        /// It lies.
-        Liar(Liar),
+impl Role for Participant {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_start(cx);
+        }
     }
 
-    /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of a correct validator.
-        Correct(ValidatorState),
-        /// A liar has no state.
-        Liar,
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_msg(msg, cx);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_timer(timer, cx);
+        }
+    }
+
+    fn on_choice(&mut self, lie: Choice, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_choice(lie, cx);
+        }
     }
 }

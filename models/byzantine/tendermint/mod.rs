@@ -47,7 +47,7 @@
 //! | `validator` | a correct validator: its state, and which messages it keeps |
 //! | `rules` | algorithm 1 |
 //! | `start` | states to start from |
-//! | `member` | validators and liars as one actor |
+//! | `member` | correct validators and liars as one role |
 //! | `properties` | the properties |
 
 mod member;
@@ -57,13 +57,13 @@ mod rules;
 mod start;
 mod validator;
 
+use quorate::Envelope;
 use quorate::model::{Environment, Hints, Node};
-use quorate::{Envelope, Id};
 
-pub use member::{Liar, Member, State};
-pub use message::{Block, Msg, Polka, Round, Timer};
+pub use member::Participant;
+pub use message::{Block, Polka, Round};
 pub use start::Start;
-pub use validator::{Commands, Step, Validator, ValidatorState};
+pub use validator::{Step, Validator};
 
 quorate::protocol! {
     /// Tendermint consensus.
@@ -134,7 +134,18 @@ quorate::protocol! {
     require params.start == Start::Empty || (params.validators, params.liars, params.first_liar) == (4, 1, 3),
         "a start other than `empty` needs 4 validators, of which the last one lies";
 
-    role validator: [Member; params.validators] = protocol.member(id);
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+    /// A lie is a choice of its receiver.
+    type Choice = message::Msg;
+
+    role validator: [Participant; params.validators]
+        from if params.is_liar(id) { Participant::Liar } else { Participant::Correct(Validator::default()) };
+    // A validator saves its whole state.
+    storage Validator;
+    asymmetric;
     // Gossip delivers a message late, and more than once.
     network Duplicating;
     properties properties::all();
@@ -178,6 +189,9 @@ quorate::protocol! {
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Tendermint>;
+
 impl Params {
     fn proposer(&self, round: Round) -> Id {
         Id::from(round % self.validators)
@@ -208,12 +222,8 @@ impl Params {
 }
 
 impl Tendermint {
-    fn member(&self, id: Id) -> Member {
-        if self.params.is_liar(id) {
-            return Member::Liar(Liar);
-        }
-        let all = (0..self.params.validators).map(Id::from);
-        let peers = all.filter(|peer| *peer != id && !self.params.is_liar(*peer)).collect();
-        Member::Correct(Validator { id, peers, params: self.params.clone(), deviations: self.deviations })
+    /// The other correct validators. Liars need no messages.
+    fn correct_peers(&self, id: Id) -> Vec<Id> {
+        self.validator.iter().copied().filter(|peer| *peer != id && !self.params.is_liar(*peer)).collect()
     }
 }

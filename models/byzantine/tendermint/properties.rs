@@ -4,9 +4,7 @@ use quorate::Id;
 use quorate::model::{Node, Property};
 use quorate::system::{Evidence, FairClass, Fairness, Level};
 
-use super::Tendermint;
-use super::member::Member;
-use super::message::{Block, Msg, Polka, Round};
+use super::{Block, Member, Msg, Polka, Round, Tendermint};
 
 /// Messages of correct validators arrive. Liars may stay silent.
 const HONEST: Fairness = Fairness::all(Level::Weak).with(FairClass::Choices, Level::Nothing);

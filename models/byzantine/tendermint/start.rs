@@ -2,7 +2,7 @@
 
 use quorate::Id;
 
-use super::message::Block;
+use super::Block;
 
 quorate::choice_param! {
     /// The initial state of a run.

@@ -1,26 +1,10 @@
 //! A correct validator: its state, the messages that it keeps, and its timers.
 
-use quorate::model::{Deviations, Role, WriteAhead};
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Block, Msg, Polka, Round, Timer};
 use super::start::Action;
-use super::{Deviation, Params};
-
-/// The commands that a role can issue. A validator saves its whole state, and receives lies as random choices.
-pub type Commands = quorate::model::Commands<Msg, Timer, Msg, ValidatorState>;
-
-/// A correct validator and its configuration.
-#[derive(Clone, Debug)]
-pub struct Validator {
-    pub(super) id: Id,
-    /// The other correct validators. Liars need no messages.
-    pub(super) peers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
+use super::{Block, Cx, Deviation, Msg, Params, Polka, Role, Round, Timer};
 
 /// A validator's progress within a round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -41,7 +25,7 @@ pub enum Step {
 /// A validator's state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
-pub struct ValidatorState {
+pub struct Validator {
     /// The current round.
     pub round: Round,
     /// Its progress in that round.
@@ -62,7 +46,7 @@ pub struct ValidatorState {
     pub ahead: Vec<(Round, Id)>,
 }
 
-impl ValidatorState {
+impl Validator {
     /// Whether it has prevoted and not yet precommitted.
     pub(super) fn awaits_prevotes(&self) -> bool {
         matches!(self.step, Step::Prevote | Step::PrevoteWait)
@@ -89,204 +73,191 @@ fn insert<T: Ord>(list: &mut Vec<T>, item: T) {
     }
 }
 
-impl Validator {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Validator {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(saved) = cx.saved() {
+            self.clone_from(saved);
+        }
+        let before = self.clone();
+        if cx.saved().is_none() {
+            cx.save(self.clone());
+            self.start(cx);
+        }
+        self.finish(&before, None, &[], cx);
     }
 
-    pub(super) fn broadcast(&self, me: &mut ValidatorState, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let before = self.clone();
+        let mut lie = None;
+        match (msg, msg.round()) {
+            _ if self.step == Step::Done || self.is_past(msg, &cx.params) => return,
+            (_, Some(round)) if round > self.round && cx.params.safety_only => return,
+            (_, Some(round)) if round > self.round => insert(&mut self.ahead, (round, cx.sender())),
+            (Msg::Proposal { round, block, valid_round }, _) => self.on_proposal(round, block, valid_round, cx),
+            (Msg::Prevote(..) | Msg::Precommit(..), _) => {
+                if cx.params.safety_only && self.can_use(msg, cx) {
+                    self.votes.retain(|(vote, _)| *vote == msg);
+                    lie = (!cx.params.silent).then_some(msg);
+                }
+                insert(&mut self.votes, (msg, cx.sender()));
+            }
+            (Msg::RoundOver(round), _) => self.is_round_over |= round == self.round,
+            (Msg::Commit(block), _) => self.decide(block, cx),
+        }
+        self.finish(&before, lie, &before.timers(cx), cx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        let before = self.clone();
+        match timer {
+            Timer::Propose => self.prevote(None, cx),
+            Timer::Prevote => self.precommit(None, cx),
+            Timer::Precommit => {
+                self.broadcast(Msg::RoundOver(self.round), cx);
+                self.start_round(self.round + 1, cx);
+            }
+            Timer::Gossip => self.sent.iter().for_each(|msg| cx.broadcast(cx.correct_peers(cx.id()), *msg)),
+        }
+        let mut running = before.timers(cx);
+        running.retain(|other| *other != timer);
+        self.finish(&before, None, &running, cx);
+    }
+
+    fn on_choice(&mut self, lie: Msg, cx: &mut Cx) {
+        let before = self.clone();
+        if let Msg::Proposal { round, block, valid_round } = lie
+            && valid_round.is_none_or(|round| self.is_proven(Polka { round, block }, cx))
+        {
+            self.on_proposal(round, block, valid_round, cx);
+        }
+        self.finish(&before, Some(lie), &before.timers(cx), cx);
+    }
+}
+
+impl Validator {
+    pub(super) fn broadcast(&mut self, msg: Msg, cx: &mut Cx) {
         let is_for_termination =
             matches!(msg, Msg::Prevote(_, None) | Msg::Precommit(_, None) | Msg::RoundOver(_) | Msg::Commit(_));
-        if !(is_for_termination && self.params.safety_only) {
-            insert(&mut me.sent, msg);
-            out.broadcast(&self.peers, &msg);
+        if !(is_for_termination && cx.params.safety_only) {
+            insert(&mut self.sent, msg);
+            cx.broadcast(cx.correct_peers(cx.id()), msg);
         }
     }
 
     /// Whether a quorum of votes would start a timer in this round.
-    pub(super) fn votes_start_timers(&self, me: &ValidatorState) -> bool {
-        me.round < self.params.last_round() && !self.params.safety_only
+    pub(super) fn votes_start_timers(&self, cx: &Cx) -> bool {
+        self.round < cx.params.last_round() && !cx.params.safety_only
     }
 
     /// Whether it proposes in a later round. Otherwise it has no use for a valid block.
-    pub(super) fn proposes_later(&self, me: &ValidatorState) -> bool {
-        (me.round + 1..self.params.rounds).any(|round| self.params.proposer(round) == self.id)
+    pub(super) fn proposes_later(&self, cx: &Cx) -> bool {
+        (self.round + 1..cx.params.rounds).any(|round| cx.params.proposer(round) == cx.id())
     }
 
-    fn awaits_lying_proposer(&self, me: &ValidatorState) -> bool {
-        me.step == Step::Propose && self.params.has_lying_proposer(me.round)
+    fn awaits_lying_proposer(&self, cx: &Cx) -> bool {
+        self.step == Step::Propose && cx.params.has_lying_proposer(self.round)
     }
 
     /// Whether a rule can use this vote now.
-    fn can_use(&self, me: &ValidatorState, vote: Msg) -> bool {
-        let lacks_polka = me.valid.is_none_or(|valid| valid.round < me.round) && self.proposes_later(me);
+    fn can_use(&self, vote: Msg, cx: &Cx) -> bool {
+        let lacks_polka = self.valid.is_none_or(|valid| valid.round < self.round) && self.proposes_later(cx);
         match vote {
-            _ if me.step == Step::Done => false,
-            Msg::Prevote(round, block) if round < me.round => block.is_some() && self.awaits_lying_proposer(me),
+            _ if self.step == Step::Done => false,
+            Msg::Prevote(round, block) if round < self.round => block.is_some() && self.awaits_lying_proposer(cx),
             Msg::Prevote(_, block) => {
-                me.awaits_prevotes() || me.step == Step::Precommit && block.is_some() && lacks_polka
+                self.awaits_prevotes() || self.step == Step::Precommit && block.is_some() && lacks_polka
             }
-            Msg::Precommit(_, Some(_)) => me.decided.is_none(),
-            Msg::Precommit(round, None) => round == me.round && !me.is_round_over && self.votes_start_timers(me),
+            Msg::Precommit(_, Some(_)) => self.decided.is_none(),
+            Msg::Precommit(round, None) => round == self.round && !self.is_round_over && self.votes_start_timers(cx),
             Msg::Proposal { .. } | Msg::RoundOver(_) | Msg::Commit(_) => false,
         }
     }
 
     /// The messages of liars that could trigger a rule.
-    fn lies(&self, me: &ValidatorState) -> Vec<Msg> {
+    fn lies(&self, cx: &Cx) -> Vec<Msg> {
         let mut lies = Vec::new();
-        if self.params.active_liars() == 0 || me.step == Step::Done {
+        if cx.params.active_liars() == 0 || self.step == Step::Done {
             return lies;
         }
-        let round = me.round;
+        let round = self.round;
         for block in Block::ALL {
-            if self.awaits_lying_proposer(me) {
+            if self.awaits_lying_proposer(cx) {
                 let valid_rounds = (0..round).map(Some).chain([None]);
                 lies.extend(valid_rounds.map(|valid_round| Msg::Proposal { round, block, valid_round }));
             }
             lies.push(Msg::Prevote(round, Some(block)));
             lies.extend((0..=round).map(|round| Msg::Precommit(round, Some(block))));
         }
-        if !self.params.safety_only {
-            lies.extend((round..self.params.rounds).map(|round| Msg::Prevote(round, None)));
+        if !cx.params.safety_only {
+            lies.extend((round..cx.params.rounds).map(|round| Msg::Prevote(round, None)));
             lies.push(Msg::Precommit(round, None));
         }
         lies
     }
 
     /// Begins round 0, and replays the actions that precede the start.
-    fn start(&self, me: &mut ValidatorState, out: &mut Out<Commands>) {
-        self.start_round(me, 0, out);
-        for action in self.params.start.actions(self.id) {
+    fn start(&mut self, cx: &mut Cx) {
+        self.start_round(0, cx);
+        for action in cx.params.start.actions(cx.id()) {
             match *action {
-                Action::Prevote(block) => self.prevote(me, block, out),
-                Action::Precommit(block) => self.precommit(me, block, out),
-                Action::NextRound => self.start_round(me, me.round + 1, out),
+                Action::Prevote(block) => self.prevote(block, cx),
+                Action::Precommit(block) => self.precommit(block, cx),
+                Action::NextRound => self.start_round(self.round + 1, cx),
             }
-            me.valid = me.locked;
+            self.valid = self.locked;
         }
     }
 
     /// With `safety_only`, drops the votes after any progress, and after the last peer's vote has failed to complete
     /// a quorum. The votes of a quorum can arrive again, in the order of their senders.
-    fn compact(&self, before: &ValidatorState, me: &mut ValidatorState) {
-        let has_moved = (me.round, me.step, me.valid) != (before.round, before.step, before.valid);
-        let has_failed = me.votes.last().is_some_and(|(vote, src)| {
-            let awaits_proposal = matches!(vote, Msg::Prevote(..)) && me.step == Step::Propose;
-            Some(src) == self.peers.last() && !awaits_proposal
+    fn compact(&mut self, before: &Self, cx: &Cx) {
+        let has_moved = (self.round, self.step, self.valid) != (before.round, before.step, before.valid);
+        let has_failed = self.votes.last().is_some_and(|(vote, src)| {
+            let awaits_proposal = matches!(vote, Msg::Prevote(..)) && self.step == Step::Propose;
+            Some(src) == cx.correct_peers(cx.id()).last() && !awaits_proposal
         });
         if has_moved || has_failed {
-            me.votes.clear();
+            self.votes.clear();
         }
         // The properties read its precommits.
-        let is_needed = |msg: &Msg| matches!(msg, Msg::Precommit(..)) || !me.is_past(*msg, &self.params);
-        me.sent = me.sent.iter().copied().filter(is_needed).collect();
+        let is_needed = |msg: &Msg| matches!(msg, Msg::Precommit(..)) || !self.is_past(*msg, &cx.params);
+        self.sent = self.sent.iter().copied().filter(is_needed).collect();
     }
 
     /// Ends every step: applies the rules, drops used votes, saves the state and sets the timers. Those that are
     /// `running` start again only in a new round, or useless messages could put them off forever.
-    fn finish(
-        &self,
-        before: &ValidatorState,
-        me: &mut ValidatorState,
-        lie: Option<Msg>,
-        running: &[Timer],
-        out: &mut Out<Commands>,
-    ) {
-        self.count_votes(me, lie, out);
-        me.votes = me.votes.iter().copied().filter(|(vote, _)| self.can_use(me, *vote)).collect();
-        me.ahead.retain(|(round, _)| *round > me.round && me.step != Step::Done);
-        if self.params.safety_only {
-            self.compact(before, me);
+    fn finish(&mut self, before: &Self, lie: Option<Msg>, running: &[Timer], cx: &mut Cx) {
+        self.count_votes(lie, cx);
+        self.votes = self.votes.iter().copied().filter(|(vote, _)| self.can_use(*vote, cx)).collect();
+        self.ahead.retain(|(round, _)| *round > self.round && self.step != Step::Done);
+        if cx.params.safety_only {
+            self.compact(before, cx);
         }
-        if me != before {
-            let locked = me.locked.filter(|_| !self.breaks(Deviation::ForgetLock));
-            out.save_before_sending(ValidatorState { locked, ..me.clone() });
+        if self != before {
+            let locked = self.locked.filter(|_| !cx.has(Deviation::ForgetLock));
+            cx.save_before_sending(Self { locked, ..self.clone() });
         }
 
-        let wanted = self.timers(me);
+        let wanted = self.timers(cx);
         for timer in [Timer::Propose, Timer::Prevote, Timer::Precommit, Timer::Gossip] {
             if !wanted.contains(&timer) {
-                out.cancel_timer(timer);
-            } else if !running.contains(&timer) || me.round != before.round {
-                out.set_timer(timer, model_timeout());
+                cx.cancel_timer(timer);
+            } else if !running.contains(&timer) || self.round != before.round {
+                cx.set_timer(timer);
             }
         }
-        out.choose_random("lie", self.lies(me));
+        cx.choose_for("lie", self.lies(cx));
     }
 
     /// The timers that run in a state.
-    fn timers(&self, me: &ValidatorState) -> Vec<Timer> {
-        let is_eager = self.params.safety_only && me.step != Step::Done;
+    fn timers(&self, cx: &Cx) -> Vec<Timer> {
+        let is_eager = cx.params.safety_only && self.step != Step::Done;
         let timers = [
-            (Timer::Propose, me.step == Step::Propose),
-            (Timer::Prevote, me.step == Step::PrevoteWait || is_eager && me.step == Step::Prevote),
-            (Timer::Precommit, me.is_round_over || is_eager),
+            (Timer::Propose, self.step == Step::Propose),
+            (Timer::Prevote, self.step == Step::PrevoteWait || is_eager && self.step == Step::Prevote),
+            (Timer::Precommit, self.is_round_over || is_eager),
         ];
-        let of_round = timers.into_iter().filter(|(_, is_set)| *is_set && me.round < self.params.last_round());
-        of_round.map(|(timer, _)| timer).chain((!self.params.safety_only).then_some(Timer::Gossip)).collect()
-    }
-}
-
-impl Role for Validator {
-    type Commands = Commands;
-    type State = ValidatorState;
-
-    fn on_start(&self, _: Id, saved: Option<&ValidatorState>, out: &mut Out<Commands>) -> ValidatorState {
-        let before = saved.cloned().unwrap_or_default();
-        let mut me = before.clone();
-        if saved.is_none() {
-            out.save(me.clone());
-            self.start(&mut me, out);
-        }
-        self.finish(&before, &mut me, None, &[], out);
-        me
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ValidatorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let before = me.clone();
-        let mut lie = None;
-        match (msg, msg.round()) {
-            _ if me.step == Step::Done || me.is_past(msg, &self.params) => return,
-            (_, Some(round)) if round > me.round && self.params.safety_only => return,
-            (_, Some(round)) if round > me.round => insert(&mut me.ahead, (round, src)),
-            (Msg::Proposal { round, block, valid_round }, _) => self.on_proposal(me, round, block, valid_round, out),
-            (Msg::Prevote(..) | Msg::Precommit(..), _) => {
-                if self.params.safety_only && self.can_use(me, msg) {
-                    me.votes.retain(|(vote, _)| *vote == msg);
-                    lie = (!self.params.silent).then_some(msg);
-                }
-                insert(&mut me.votes, (msg, src));
-            }
-            (Msg::RoundOver(round), _) => me.is_round_over |= round == me.round,
-            (Msg::Commit(block), _) => self.decide(me, block, out),
-        }
-        self.finish(&before, me, lie, &self.timers(&before), out);
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ValidatorState, timer: &Timer, out: &mut Out<Commands>) {
-        let before = me.clone();
-        match timer {
-            Timer::Propose => self.prevote(me, None, out),
-            Timer::Prevote => self.precommit(me, None, out),
-            Timer::Precommit => {
-                self.broadcast(me, Msg::RoundOver(me.round), out);
-                self.start_round(me, me.round + 1, out);
-            }
-            Timer::Gossip => me.sent.iter().for_each(|msg| out.broadcast(&self.peers, msg)),
-        }
-        let mut running = self.timers(&before);
-        running.retain(|other| other != timer);
-        self.finish(&before, me, None, &running, out);
-    }
-
-    fn on_random(&self, _: Id, me: &mut ValidatorState, lie: &Msg, out: &mut Out<Commands>) {
-        let before = me.clone();
-        if let Msg::Proposal { round, block, valid_round } = *lie
-            && valid_round.is_none_or(|round| self.is_proven(me, Polka { round, block }))
-        {
-            self.on_proposal(me, round, block, valid_round, out);
-        }
-        self.finish(&before, me, Some(*lie), &self.timers(&before), out);
+        let of_round = timers.into_iter().filter(|(_, is_set)| *is_set && self.round < cx.params.last_round());
+        of_round.map(|(timer, _)| timer).chain((!cx.params.safety_only).then_some(Timer::Gossip)).collect()
     }
 }
