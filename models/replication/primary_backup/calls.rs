@@ -5,7 +5,7 @@ use std::ops::Deref;
 use quorate::model::{CallFact, History, Operations};
 use serde::Serialize;
 
-use super::writes::{Request, Writes};
+use super::{Request, Writes};
 
 /// Each call with its first answer. A client that has lost a save asks again, and so may get a second one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]

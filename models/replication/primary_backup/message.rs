@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::writes::{Request, Writes};
+use super::{Request, Writes};
 
 /// The position of a log: ordered by the epoch of its primary, then by length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

@@ -1,5 +1,10 @@
 //! Primary and backups: one server takes all writes and copies its log to the others; a monitor handles failover.
 //!
+//! Which answered writes survive a failover, and what can a read return?
+//!
+//! The primary appends a write, and answers when one of its two backups has it. The monitor suspects the primary, and
+//! asks for the logs. One of any two servers has the write, so the most advanced of two becomes the primary with it.
+//!
 //! **Source.** Peter Alsberg and John Day, *A Principle for Resilient Sharing of Distributed Resources* (ICSE 1976);
 //! Navin Budhiraja, Keith Marzullo, Fred Schneider and Sam Toueg, *The Primary-Backup Approach* (Distributed Systems,
 //! 1993), its Pb1 to Pb4; the names of the replication modes from MySQL (asynchronous, semi-synchronous), and from its
@@ -39,12 +44,10 @@
 //! | `monitor` | the monitor |
 //! | `client` | a client: writing, then reading |
 //! | `start` | states to start from |
-//! | `member` | servers, monitor and clients as one actor |
 //! | `properties` | what the observer sees, and the properties |
 
 mod calls;
 mod client;
-mod member;
 mod message;
 mod monitor;
 mod properties;
@@ -53,17 +56,13 @@ mod start;
 mod stored;
 mod writes;
 
-use quorate::Id;
 use quorate::model::{Assumption, CallFact, Cause, Environment, Facts, Hints, Step};
 
 pub use calls::Calls;
-pub use client::Client;
-pub use member::{Member, State};
-pub use message::{Msg, Position, Timer};
-pub use monitor::{Monitor, MonitorState};
-pub use server::{Role, Server, ServerState};
+pub use message::Position;
+pub use server::Status;
 pub use start::Start;
-pub use stored::{ClientState, Commands, Durable, Stored};
+pub use stored::{Durable, Stored};
 pub use writes::{Request, Writes};
 
 quorate::choice_param! {
@@ -158,10 +157,39 @@ quorate::protocol! {
     require params.start != Start::Overtaken || (params.servers == 3 && params.clients > 0),
         "this start needs 3 servers and a client that writes";
 
-    role server: [Member; params.servers] = Member::Server(protocol.server(id));
-    role monitor: Member = Member::Monitor(protocol.monitor());
-    role client: [Member; params.clients] = protocol.client(params.writes, params.reads);
-    role reader: [Member; params.readers] = protocol.client(0, 2);
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+
+    /// A server: the primary or a backup.
+    role server: [Server; params.servers] {
+        /// The state that survives a crash.
+        durable: Durable = params.start.durable(id, params.servers),
+        /// Its role.
+        role: Status = params.start.role(id),
+    }
+    /// The monitor.
+    role monitor: Monitor {
+        /// The last epoch that it began.
+        epoch: usize = params.start.epoch(),
+        /// The log positions reported in this epoch.
+        reports: BTreeMap<Id, Position>,
+        /// Whether it has promoted one in this epoch.
+        has_promoted: bool = true,
+    }
+    /// A client, which has one request open at a time.
+    role client: [Client; params.clients] {
+        /// The number of its open request, from 1. One past the last when all are answered.
+        open: usize = 1,
+        /// The writes that it has seen, its own or others'; none where it does not say so.
+        #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+        seen: BTreeSet<Request>,
+    }
+    role reader: [Client; params.readers];
+    storage Stored;
+    tagged;
+    asymmetric;
     // A message may come late, more than once, or never.
     network Duplicating;
     history Calls;
@@ -187,11 +215,8 @@ quorate::protocol! {
 
     impl {
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
-            let roster = self.roster();
-            if let Some(Member::Client(client)) =
-                roster.members().get(usize::from(step.node)).map(|member| &member.actor)
-            {
-                properties::observe(client, step, facts);
+            if self.client.contains(&step.node) || self.reader.contains(&step.node) {
+                properties::observe(self, step, facts);
             }
         }
 
@@ -228,19 +253,16 @@ quorate::protocol! {
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<PrimaryBackup>;
+
 impl PrimaryBackup {
-    fn server(&self, id: Id) -> Server {
-        let peers = self.server.iter().copied().filter(|peer| *peer != id).collect();
-        Server { id, peers, params: self.params.clone(), deviations: self.deviations }
-    }
-
-    fn monitor(&self) -> Monitor {
-        Monitor { servers: self.server.to_vec(), params: self.params.clone(), deviations: self.deviations }
-    }
-
-    fn client(&self, writes: usize, reads: usize) -> Member {
-        let says_seen = self.params.reading == Reading::AtLeast;
-        let repeats = !self.deviations.has(Deviation::SendOnce);
-        Member::Client(Client { servers: self.server.to_vec(), writes, reads, says_seen, repeats })
+    /// Whether the request of `client` with this number reads; `None` if there is none.
+    fn reads(&self, client: Id, number: usize) -> Option<bool> {
+        let Params { writes, reads, .. } = self.params;
+        match self.reader.contains(&client) {
+            true => (number <= 2).then_some(true),
+            false => (number <= writes + reads).then_some(number > writes),
+        }
     }
 }

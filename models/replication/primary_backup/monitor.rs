@@ -2,118 +2,86 @@
 
 use std::collections::BTreeMap;
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
-use serde::Serialize;
-use stateright::actor::model_timeout;
+use quorate::Id;
 
-use super::message::{Msg, Position, Timer};
-use super::stored::{Commands, Stored};
-use super::{Deviation, Mode, Params};
+use super::{Cx, Deviation, Mode, Monitor, Msg, Position, Role, Timer};
 
-/// The monitor.
-#[derive(Clone, Debug)]
-pub struct Monitor {
-    pub(super) servers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
+impl Role for Monitor {
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.watch(cx);
+    }
 
-/// The monitor's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct MonitorState {
-    /// The last epoch that it began.
-    pub epoch: usize,
-    /// The log positions reported in this epoch.
-    pub reports: BTreeMap<Id, Position>,
-    /// Whether it has promoted one in this epoch.
-    pub has_promoted: bool,
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Msg::Report { epoch, position } = msg {
+            self.report(epoch, position, cx);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Suspect => self.suspect(cx),
+            Timer::Again => self.repeat(cx),
+            Timer::FallBack => {}
+        }
+    }
 }
 
 impl Monitor {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// The primary may seem to be down at any moment.
-    fn begin(&self, epoch: usize, has_promoted: bool, out: &mut Out<Commands>) -> MonitorState {
-        if epoch <= self.params.failovers {
-            out.set_timer(Timer::Suspect, model_timeout());
+    fn watch(&self, cx: &mut Cx) {
+        if self.epoch <= cx.params.failovers {
+            cx.set_timer(Timer::Suspect);
         }
-        MonitorState { epoch, reports: BTreeMap::new(), has_promoted }
     }
 
     /// Begins a new epoch. A server that learns of it ignores earlier primaries.
-    fn suspect(&self, me: &MonitorState, out: &mut Out<Commands>) -> MonitorState {
-        let me = self.begin(me.epoch + 1, false, out);
-        self.repeat(&me, out);
-        me
+    fn suspect(&mut self, cx: &mut Cx) {
+        *self = Self { epoch: self.epoch + 1, reports: BTreeMap::new(), has_promoted: false };
+        self.watch(cx);
+        self.repeat(cx);
     }
 
     /// Asks the servers until enough have answered, and then repeats the promotion to the server that it has chosen.
     /// That server may have crashed meanwhile and be a backup again.
-    fn repeat(&self, me: &MonitorState, out: &mut Out<Commands>) {
-        let epoch = me.epoch;
-        match self.best(me).filter(|_| me.has_promoted) {
-            Some(best) => out.send(best, Msg::Promote { epoch }),
-            None => out.broadcast(&self.servers, &Msg::Inquire { epoch }),
+    fn repeat(&self, cx: &mut Cx) {
+        let epoch = self.epoch;
+        match self.best(cx).filter(|_| self.has_promoted) {
+            Some(best) => cx.send(best, Msg::Promote { epoch }),
+            None => cx.broadcast(cx.server, Msg::Inquire { epoch }),
         }
-        if !self.breaks(Deviation::SendOnce) {
-            out.set_timer(Timer::Again, model_timeout());
+        if !cx.has(Deviation::SendOnce) {
+            cx.set_timer(Timer::Again);
         }
     }
 
     /// The most advanced of the servers that have answered.
-    fn best(&self, me: &MonitorState) -> Option<Id> {
+    fn best(&self, cx: &Cx) -> Option<Id> {
         let rank = |(id, at): &(&Id, &Position)| {
-            let epoch = if self.breaks(Deviation::PromoteLongest) { 0 } else { at.epoch };
+            let epoch = if cx.has(Deviation::PromoteLongest) { 0 } else { at.epoch };
             (epoch, at.length, std::cmp::Reverse(**id))
         };
-        me.reports.iter().max_by_key(rank).map(|(best, _)| *best)
+        self.reports.iter().max_by_key(rank).map(|(best, _)| *best)
     }
 
     /// The most advanced is promoted as soon as enough have answered. No epoch has two primaries.
-    fn report(&self, me: &mut MonitorState, src: Id, epoch: usize, position: Position, out: &mut Out<Commands>) {
-        if epoch != me.epoch || me.has_promoted && !self.breaks(Deviation::PromoteAgain) {
+    fn report(&mut self, epoch: usize, position: Position, cx: &mut Cx) {
+        if epoch != self.epoch || self.has_promoted && !cx.has(Deviation::PromoteAgain) {
             return;
         }
-        me.reports.insert(src, position);
-        if let Some(best) = self.best(me).filter(|_| me.reports.len() >= self.needed()) {
-            me.has_promoted = true;
-            out.send(best, Msg::Promote { epoch });
+        self.reports.insert(cx.sender(), position);
+        if let Some(best) = self.best(cx).filter(|_| self.reports.len() >= Self::needed(cx)) {
+            self.has_promoted = true;
+            cx.send(best, Msg::Promote { epoch });
         }
     }
 
     /// How many must answer, so that one of them has every write that was answered. What no backup has may be lost.
-    fn needed(&self) -> usize {
-        let all = self.servers.len();
-        match self.params.mode {
-            _ if self.breaks(Deviation::PromoteAny) => 1,
+    fn needed(cx: &Cx) -> usize {
+        let all = cx.server.len();
+        match cx.params.mode {
+            _ if cx.has(Deviation::PromoteAny) => 1,
             Mode::Asynchronous | Mode::SemiSynchronous => (all - 1).max(1),
             Mode::Synchronous => 1,
-        }
-    }
-}
-
-impl Role for Monitor {
-    type Commands = Commands;
-    type State = MonitorState;
-
-    fn on_start(&self, _: Id, _: Option<&Stored>, out: &mut Out<Commands>) -> MonitorState {
-        self.begin(self.params.start.epoch(), true, out)
-    }
-
-    fn on_msg(&self, _: Id, me: &mut MonitorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        if let Msg::Report { epoch, position } = msg {
-            self.report(me, src, epoch, position, out);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut MonitorState, timer: &Timer, out: &mut Out<Commands>) {
-        match timer {
-            Timer::Suspect => *me = self.suspect(me, out),
-            Timer::Again => self.repeat(me, out),
-            Timer::FallBack => {}
         }
     }
 }

@@ -4,17 +4,10 @@ use quorate::Id;
 use quorate::model::{Assumption, CallFact, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
-use super::PrimaryBackup;
-use super::calls::Calls;
-use super::client::Client;
-use super::member::{Member, State};
-use super::message::Msg;
-use super::server::{Role, ServerState};
-use super::stored::Stored;
-use super::writes::{Request, Writes};
+use super::{Calls, Member, Msg, PrimaryBackup, Request, Server, State, Status, Stored, Writes};
 
 /// A client asks when it starts and when it is answered. When it is back after a crash it repeats what it has asked.
-pub(super) fn observe(client: &Client, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
+pub(super) fn observe(it: &PrimaryBackup, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
     if step.before == step.after || matches!(step.cause, Cause::Restart) {
         return;
     }
@@ -23,7 +16,7 @@ pub(super) fn observe(client: &Client, step: &Step<'_, Member>, facts: &mut Fact
     }
     if let Some(State::Client(me)) = step.after {
         let request = |reads| Request { client: step.node, number: me.open, reads };
-        facts.extend(client.reads(me.open).map(request).map(|asked| CallFact::Invoked(step.node, asked)));
+        facts.extend(it.reads(step.node, me.open).map(request).map(|asked| CallFact::Invoked(step.node, asked)));
     }
 }
 
@@ -67,7 +60,7 @@ pub(super) fn assumptions() -> Vec<Assumption<PrimaryBackup>> {
         Condition::by_nodes(
             |_, node: &Node<'_, Member>| match node.state {
                 Some(State::Monitor(monitor)) => Some((true, monitor.epoch)),
-                _ => server(node).filter(|me| me.role != Role::Backup).map(|me| (false, me.durable.epoch)),
+                _ => server(node).filter(|me| me.role != Status::Backup).map(|me| (false, me.durable.epoch)),
             },
             |_, epochs| {
                 let of = |monitor| epochs.iter().flatten().find(move |(is, _)| *is == monitor).map(|(_, epoch)| *epoch);
@@ -79,7 +72,7 @@ pub(super) fn assumptions() -> Vec<Assumption<PrimaryBackup>> {
     )]
 }
 
-fn server<'a>(node: &Node<'a, Member>) -> Option<&'a ServerState> {
+fn server<'a>(node: &Node<'a, Member>) -> Option<&'a Server> {
     match node.state? {
         State::Server(me) => Some(me),
         State::Monitor(_) | State::Client(_) => None,
@@ -93,7 +86,7 @@ fn lost_write(_: &PrimaryBackup, world: &World<'_, PrimaryBackup>) -> Option<Evi
         Stored::Client(_) => None,
     });
     let latest = saved.max()?;
-    let mut primaries = world.nodes.iter().filter_map(server).filter(|me| me.role != Role::Backup);
+    let mut primaries = world.nodes.iter().filter_map(server).filter(|me| me.role != Status::Backup);
     let primary = primaries.find(|me| me.durable.epoch == latest)?;
     let mut written = world.nodes.iter().flat_map(|node| answered_writes(world.history, node.id));
     let lost = written.find(|request| !primary.durable.log.contains(request))?;
@@ -111,7 +104,7 @@ fn answered_writes(calls: &Calls, client: Id) -> impl Iterator<Item = Request> {
 
 /// The epoch in which a server acts as primary.
 fn primary_of(_: &PrimaryBackup, node: &Node<'_, Member>) -> Option<usize> {
-    server(node).filter(|me| me.role != Role::Backup).map(|me| me.durable.epoch)
+    server(node).filter(|me| me.role != Status::Backup).map(|me| me.durable.epoch)
 }
 
 fn two_primaries(epochs: &[Option<usize>], of_one_epoch: bool) -> Option<Evidence> {

@@ -2,9 +2,7 @@
 
 use quorate::Id;
 
-use super::server::Role;
-use super::stored::Durable;
-use super::writes::Request;
+use super::{Durable, Request, Status};
 
 quorate::choice_param! {
     /// The initial state of a run.
@@ -26,8 +24,8 @@ impl Start {
     }
 
     /// The role that a server believes it has.
-    pub(super) fn role(self, server: Id) -> Role {
-        if usize::from(server) + 1 == self.epoch() { Role::primary() } else { Role::Backup }
+    pub(super) fn role(self, server: Id) -> Status {
+        if usize::from(server) + 1 == self.epoch() { Status::primary() } else { Status::Backup }
     }
 
     /// What a server has on disk.

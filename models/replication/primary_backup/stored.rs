@@ -1,14 +1,8 @@
 //! The state that survives a crash.
 
-use std::collections::BTreeSet;
-
 use serde::Serialize;
 
-use super::message::{Msg, Timer};
-use super::writes::Request;
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
+use super::{Client, Request};
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -16,7 +10,7 @@ pub enum Stored {
     /// The state of a server.
     Server(Durable),
     /// The state of a client: all that it knows.
-    Client(ClientState),
+    Client(Client),
 }
 
 /// The durable state of a server.
@@ -28,14 +22,4 @@ pub struct Durable {
     pub log_epoch: usize,
     /// The requests, in order.
     pub log: Vec<Request>,
-}
-
-/// A client's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ClientState {
-    /// The number of its open request, from 1. One past the last when all are answered.
-    pub open: usize,
-    /// The writes that it has seen, its own or others'; none where it does not say so.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub seen: BTreeSet<Request>,
 }
