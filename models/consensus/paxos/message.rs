@@ -1,4 +1,4 @@
-//! Ballots, values, votes and the four messages.
+//! Ballots, values and votes.
 
 use std::fmt;
 
@@ -18,10 +18,6 @@ pub struct Ballot {
     /// The owner of the ballot.
     pub proposer: Id,
 }
-
-/// The timer of a proposer: it is time to try again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
-pub struct Retry;
 
 impl Ballot {
     /// The round and the proposer, as in `2.1`.
@@ -81,25 +77,4 @@ impl Vote {
     pub fn blank() -> Self {
         Self { ballot: Ballot { round: 0, proposer: Id::from(0) }, value: Value('-') }
     }
-}
-
-/// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
-pub enum Msg {
-    /// Phase 1a, proposer to acceptor: asks for a promise to vote in no earlier ballot.
-    Prepare {
-        /// The proposer's ballot.
-        ballot: Ballot,
-    },
-    /// Phase 1b, acceptor to proposer: the promise.
-    Promise {
-        /// The promised ballot.
-        ballot: Ballot,
-        /// The acceptor's latest vote.
-        vote: Option<Vote>,
-    },
-    /// Phase 2a, proposer to acceptor: vote for this.
-    Accept(Vote),
-    /// Phase 2b, acceptor to learner: the sender's vote.
-    Accepted(Vote),
 }

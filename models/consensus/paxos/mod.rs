@@ -1,5 +1,11 @@
 //! Single-decree Paxos: proposers, acceptors and learners agree on one value.
 //!
+//! How can nodes choose one value, so that the choice is final, although any of them may crash and messages may be lost?
+//!
+//! A proposer sends Prepare for its ballot to three acceptors. Two promise, and report no vote. So it sends Accept for its
+//! own value A. Two acceptors vote for A, which is now chosen. A second proposer prepares a higher ballot. One of any two
+//! promises reports the vote for A, so it proposes A as well, instead of its own value B.
+//!
 //! **Why it works.** Read it backwards. A value is *chosen* when a quorum of acceptors has voted for it in one ballot. So
 //! every later ballot must propose that value again. Its proposer first asks a quorum for their latest votes, and takes
 //! the value of the latest one. The two quorums share an acceptor, so a chosen value is among the answers. Each answer is
@@ -30,13 +36,11 @@
 //! | file | what |
 //! |---|---|
 //! | `deviation` | the mistakes that a check can switch on |
-//! | `message` | ballots, values, votes and the four messages |
+//! | `message` | ballots, values and votes |
 //! | `quorums` | which sets of acceptors are quorums |
-//! | `stored` | what survives a crash |
 //! | `proposer` | phases 1a and 2a |
 //! | `acceptor` | phases 1b and 2b |
 //! | `learner` | learning a chosen value |
-//! | `member` | the three roles as one actor |
 //! | `ghost` | what the observer records |
 //! | `properties` | the properties |
 //!
@@ -46,27 +50,19 @@ mod acceptor;
 mod deviation;
 mod ghost;
 mod learner;
-mod member;
 mod message;
 mod properties;
 mod proposer;
 mod quorums;
-mod stored;
 
 use quorate::Envelope;
 use quorate::model::{Environment, Facts, Hints, Node, Step};
 
-use acceptor::Acceptor;
 pub use deviation::Deviation;
 pub use ghost::{Fact, Ghost};
-use learner::Learner;
-pub use learner::LearnerState;
-pub use member::{Member, State};
-pub use message::{Ballot, Msg, Retry, Value, Vote};
-use proposer::Proposer;
-pub use proposer::{Phase, Promise, ProposerState};
+pub use message::{Ballot, Value, Vote};
+pub use proposer::{Phase, Promise};
 use quorums::Quorums;
-pub use stored::{AcceptorState, Commands, Stored};
 
 quorate::protocol! {
     /// Single-decree Paxos.
@@ -106,17 +102,70 @@ quorate::protocol! {
         params.ballots, params.proposers;
     let quorums: Quorums = Quorums::of_sizes(size1, size2, deviations);
 
-    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
-        value: Value::of(id),
-        acceptors: acceptor,
-        quorums,
-        proposer_count: params.proposers,
-        ballot_count: params.ballots,
-        deviations,
-    });
-    role acceptor: [Member; params.acceptors] =
-        Member::Acceptor(Acceptor { proposers: proposer, learners: learner, deviations });
-    role learner: [Member; params.learners] = Member::Learner(Learner { quorums, deviations });
+    /// A message.
+    enum Msg {
+        /// Phase 1a, proposer to acceptor: asks for a promise to vote in no earlier ballot.
+        Prepare {
+            /// The proposer's ballot.
+            ballot: Ballot,
+        },
+        /// Phase 1b, acceptor to proposer: the promise.
+        Promise {
+            /// The promised ballot.
+            ballot: Ballot,
+            /// The acceptor's latest vote.
+            vote: Option<Vote>,
+        },
+        /// Phase 2a, proposer to acceptor: vote for this.
+        Accept(Vote),
+        /// Phase 2b, acceptor to learner: the sender's vote.
+        Accepted(Vote),
+    }
+
+    /// The timer of a proposer: it is time to try again.
+    struct Retry;
+    /// The only timer.
+    type Timer = Retry;
+
+    /// What survives a crash (section 2.5).
+    enum Stored {
+        /// The state of a proposer.
+        Proposer {
+            /// The highest round that it has used.
+            round: usize,
+        },
+        /// The whole state of an acceptor.
+        Acceptor {
+            /// Its promise.
+            promised: Option<Ballot>,
+            /// Its latest vote.
+            vote: Option<Vote>,
+        },
+    }
+
+    /// A proposer. It wants a value of its own.
+    role proposer: [Proposer; params.proposers] {
+        /// The ballot that it is trying. Invariant: its round is saved, so that it is never used again.
+        ballot: Ballot = protocol.ballot(id, 1),
+        /// The phase of the ballot.
+        phase: Phase = Phase::Preparing(Vec::new()),
+    }
+    /// An acceptor. Invariant: it never voted in a ballot above `promised`, and `promised` never decreases.
+    role acceptor: [Acceptor; params.acceptors] {
+        /// The highest ballot that it promised or voted in: it votes in none below.
+        promised: Option<Ballot>,
+        /// Its latest vote.
+        vote: Option<Vote>,
+    }
+    /// A learner.
+    role learner: [Learner; params.learners] {
+        /// The votes that it knows of, each with its acceptor; empty once it has learned.
+        votes: BTreeSet<(Vote, Id)>,
+        /// The value that it has learned. Invariant: once set, it stays.
+        learned: Option<Value>,
+    }
+    storage Stored;
+    tagged;
     // Every request goes to all acceptors. Proposers are not interchangeable, because ballots compare their ids.
     symmetric acceptor, learner;
 
@@ -152,36 +201,40 @@ quorate::protocol! {
             Retry => "starts another ballot",
         }
         lane {
-            State::Proposer(ProposerState { ballot, .. }) => "{ballot}",
-            State::Acceptor(AcceptorState { promised: Some(promised), vote: Some(vote) }) if vote.ballot < *promised =>
+            State::Proposer(Proposer { ballot, .. }) => "{ballot}",
+            State::Acceptor(Acceptor { promised: Some(promised), vote: Some(vote) }) if vote.ballot < *promised =>
                 ("voted {}, promised {}", vote.value, promised.number()),
-            State::Acceptor(AcceptorState { vote: Some(vote), .. }) => ("voted {}", vote.value),
-            State::Acceptor(AcceptorState { promised: Some(promised), .. }) => ("promised {}", promised.number()),
-            State::Learner(LearnerState { learned: Some(value), .. }) => "learned {value}",
+            State::Acceptor(Acceptor { vote: Some(vote), .. }) => ("voted {}", vote.value),
+            State::Acceptor(Acceptor { promised: Some(promised), .. }) => ("promised {}", promised.number()),
+            State::Learner(Learner { learned: Some(value), .. }) => "learned {value}",
         }
         note {
-            (State::Acceptor(before), State::Acceptor(AcceptorState { vote: Some(vote), .. }))
+            (State::Acceptor(before), State::Acceptor(Acceptor { vote: Some(vote), .. }))
                 if before.vote != Some(*vote) =>
                 Some(format!("votes for {}", vote.value)),
             (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
-            (State::Proposer(before), State::Proposer(ProposerState { phase: Phase::Preparing(promises), .. }))
+            (State::Proposer(before), State::Proposer(Proposer { phase: Phase::Preparing(promises), .. }))
                 if before.phase != Phase::Preparing(promises.clone()) && !promises.is_empty() =>
                 Some("counts the promise".to_owned()),
         }
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Paxos>;
+
 /// These messages are stale: a request below the acceptor's promise, or a repeated Prepare; a promise for a ballot
 /// that its proposer has left; a vote for a learner that has learned. All but the last stay stale after a crash.
 fn is_stale(node: &Node<'_, Member>, message: &Msg) -> bool {
-    let saved = |stored: &Stored| match stored {
-        Stored::Acceptor(me) => Some(State::Acceptor(me.clone())),
-        Stored::Proposer { .. } => None,
+    let promised = match (node.state, node.storage) {
+        (Some(State::Acceptor(Acceptor { promised, .. })), _) | (None, Some(Stored::Acceptor { promised, .. })) => {
+            *promised
+        }
+        _ => None,
     };
-    let state = node.state.cloned().or_else(|| node.storage.and_then(saved));
-    match (message, state, node.storage) {
-        (Msg::Prepare { ballot }, Some(State::Acceptor(me)), _) => Some(*ballot) <= me.promised,
-        (Msg::Accept(vote), Some(State::Acceptor(me)), _) => Some(vote.ballot) < me.promised,
+    match (message, node.state, node.storage) {
+        (Msg::Prepare { ballot }, ..) => Some(*ballot) <= promised,
+        (Msg::Accept(vote), ..) => Some(vote.ballot) < promised,
         (Msg::Promise { ballot, .. }, Some(State::Proposer(me)), _) => {
             *ballot < me.ballot || *ballot == me.ballot && me.phase == Phase::Done
         }
