@@ -1,14 +1,8 @@
 //! The caller: its breaker, and its calls in progress.
 
-use std::collections::BTreeMap;
-
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Commands, Msg, Timer};
-use super::{Deviation, Params};
+use super::{Caller, Cx, Deviation, Msg, Role, Timer};
 
 /// A breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -31,110 +25,85 @@ pub struct Call {
     pub is_probe: bool,
 }
 
-/// The caller's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct CallerState {
-    /// The breaker.
-    pub breaker: Breaker,
-    /// The calls in progress, by number. A number is used again once its call is answered.
-    pub calls: BTreeMap<usize, Call>,
-}
-
-impl CallerState {
+impl Caller {
     /// The number of probes in progress.
     pub fn probes(&self) -> usize {
         self.calls.values().filter(|call| call.is_probe).count()
     }
-}
-
-/// The caller.
-#[derive(Clone, Debug)]
-pub struct Caller {
-    pub(super) service: Id,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
-
-impl Caller {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
 
     /// The kind of call that the breaker allows now, if any.
-    fn may_call(&self, me: &CallerState) -> Option<Call> {
-        match me.breaker {
+    fn may_call(&self, cx: &Cx) -> Option<Call> {
+        match self.breaker {
             Breaker::Closed { .. } => Some(Call { is_probe: false }),
-            Breaker::Open => self.breaks(Deviation::CallWhileOpen).then_some(Call { is_probe: false }),
+            Breaker::Open => cx.has(Deviation::CallWhileOpen).then_some(Call { is_probe: false }),
             Breaker::HalfOpen => {
-                let is_free = me.probes() == 0 || self.breaks(Deviation::TwoProbes);
+                let is_free = self.probes() == 0 || cx.has(Deviation::TwoProbes);
                 is_free.then_some(Call { is_probe: true })
             }
         }
     }
 
     /// Tries to make a call. If the breaker forbids it, it fails at once and is tried again later.
-    fn call(&self, me: &mut CallerState, number: usize, out: &mut Out<Commands>) {
-        match self.may_call(me) {
+    fn call(&mut self, number: usize, cx: &mut Cx) {
+        match self.may_call(cx) {
             Some(call) => {
-                me.calls.insert(number, call);
-                out.send(self.service, Msg::Call(number));
+                self.calls.insert(number, call);
+                cx.send(cx.service, Msg::Call(number));
             }
-            None => out.set_timer(Timer::Call(number), model_timeout()),
+            None => cx.set_timer(Timer::Call(number)),
         }
     }
 
     /// A reply counts if the breaker is closed, or if it answers the probe.
-    fn answered(&self, me: &mut CallerState, number: usize, is_well: bool, out: &mut Out<Commands>) {
-        let Some(call) = me.calls.remove(&number) else { return };
-        out.set_timer(Timer::Call(number), model_timeout());
-        match (me.breaker, is_well) {
-            (Breaker::Closed { .. }, true) => me.breaker = Breaker::Closed { failures: 0 },
-            (Breaker::Closed { failures }, false) => self.fail(me, failures + 1, out),
-            (Breaker::HalfOpen, true) if call.is_probe || self.breaks(Deviation::LateCloses) => {
-                me.breaker = Breaker::Closed { failures: 0 };
+    fn answered(&mut self, number: usize, is_well: bool, cx: &mut Cx) {
+        let Some(call) = self.calls.remove(&number) else { return };
+        cx.set_timer(Timer::Call(number));
+        match (self.breaker, is_well) {
+            (Breaker::Closed { .. }, true) => self.breaker = Breaker::Closed { failures: 0 },
+            (Breaker::Closed { failures }, false) => self.fail(failures + 1, cx),
+            (Breaker::HalfOpen, true) if call.is_probe || cx.has(Deviation::LateCloses) => {
+                self.breaker = Breaker::Closed { failures: 0 };
             }
-            (Breaker::HalfOpen, false) if call.is_probe => self.open(me, out),
+            (Breaker::HalfOpen, false) if call.is_probe => self.open(cx),
             (Breaker::HalfOpen | Breaker::Open, _) => {}
         }
     }
 
-    fn fail(&self, me: &mut CallerState, failures: usize, out: &mut Out<Commands>) {
-        if failures >= self.params.threshold && !self.breaks(Deviation::NeverOpens) {
-            self.open(me, out);
+    /// Opens the breaker when the failures reach the threshold.
+    fn fail(&mut self, failures: usize, cx: &mut Cx) {
+        if failures >= cx.params.threshold && !cx.has(Deviation::NeverOpens) {
+            self.open(cx);
         } else {
-            me.breaker = Breaker::Closed { failures: failures.min(self.params.threshold) };
+            self.breaker = Breaker::Closed { failures: failures.min(cx.params.threshold) };
         }
     }
 
-    fn open(&self, me: &mut CallerState, out: &mut Out<Commands>) {
-        let is_again = me.breaker == Breaker::HalfOpen;
-        me.breaker = Breaker::Open;
-        let is_forgotten = is_again && self.breaks(Deviation::ForgetProbe);
-        if !is_forgotten && !self.breaks(Deviation::NeverHalfOpen) {
-            out.set_timer(Timer::HalfOpen, model_timeout());
+    /// Stops all calls, until a timer allows a probe.
+    fn open(&mut self, cx: &mut Cx) {
+        let is_again = self.breaker == Breaker::HalfOpen;
+        self.breaker = Breaker::Open;
+        let is_forgotten = is_again && cx.has(Deviation::ForgetProbe);
+        if !is_forgotten && !cx.has(Deviation::NeverHalfOpen) {
+            cx.set_timer(Timer::HalfOpen);
         }
     }
 }
 
 impl Role for Caller {
-    type Commands = Commands;
-    type State = CallerState;
-
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> CallerState {
-        (0..self.params.calls).for_each(|number| out.set_timer(Timer::Call(number), model_timeout()));
-        CallerState { breaker: Breaker::Closed { failures: 0 }, calls: BTreeMap::new() }
+    fn on_start(&mut self, cx: &mut Cx) {
+        (0..cx.params.calls).for_each(|number| cx.set_timer(Timer::Call(number)));
     }
 
-    fn on_msg(&self, _: Id, me: &mut CallerState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Answer { number, is_well } = msg {
-            self.answered(me, number, is_well, out);
+            self.answered(number, is_well, cx);
         }
     }
 
-    fn on_timeout(&self, _: Id, me: &mut CallerState, timer: &Timer, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
-            Timer::Call(number) => self.call(me, *number, out),
-            Timer::HalfOpen => me.breaker = Breaker::HalfOpen,
+            Timer::Call(number) => self.call(number, cx),
+            Timer::HalfOpen => self.breaker = Breaker::HalfOpen,
         }
     }
 }

@@ -1,5 +1,10 @@
 //! A circuit breaker: the caller stops calling a failing service, and later probes it with a single call.
 //!
+//! How can a caller spare a service that is down, and still notice when it has recovered?
+//!
+//! Two calls in a row fail, so the breaker opens, and further calls fail at once. After a while it is half-open, and
+//! lets one call through as a probe. If the probe succeeds the breaker closes, and otherwise it opens again.
+//!
 //! **Source.** Michael Nygard, *Release It!* (2007), section 5.2: closed, open, half-open.
 //!
 //! **Modelled.** A caller with concurrent calls; a service that has outages, during which it replies with errors; a
@@ -12,22 +17,15 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | messages, timers, the health of the service |
 //! | `breaker` | the breaker and the calls in progress |
 //! | `service` | the service |
-//! | `member` | caller and service as one actor |
 //! | `properties` | the properties |
 
 mod breaker;
-mod member;
-mod message;
 mod properties;
 mod service;
 
-pub use breaker::{Breaker, Call, Caller, CallerState};
-pub use member::{Member, State};
-pub use message::{Commands, Health, Msg, Timer};
-pub use service::{Service, ServiceState};
+pub use breaker::{Breaker, Call};
 
 quorate::protocol! {
     /// A circuit breaker.
@@ -64,8 +62,55 @@ quorate::protocol! {
         ForgetProbe breaks recovers,
     }
 
-    role caller: Member = Member::Caller(Caller { service, params: params.clone(), deviations });
-    role service: Member = Member::Service(Service { outages: params.outages });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// A call, by its number.
+        Call(usize),
+        /// Its answer.
+        Answer {
+            /// The number of the call.
+            number: usize,
+            /// Whether it has succeeded.
+            is_well: bool,
+        },
+    }
+
+    /// The timers of the caller.
+    #[derive(Copy)]
+    enum Timer {
+        /// It wants to make a call with this number.
+        Call(usize),
+        /// The breaker has been open for a while.
+        HalfOpen,
+    }
+
+    /// The health of a service.
+    enum Health {
+        /// Calls succeed.
+        Well,
+        /// Calls fail.
+        Sick,
+    }
+
+    /// The next health of the service.
+    type Choice = Health;
+
+    /// The caller, with its breaker.
+    role caller: Caller {
+        /// The breaker.
+        breaker: Breaker = Breaker::Closed { failures: 0 },
+        /// The calls in progress, by number. A number is used again once its call is answered.
+        calls: BTreeMap<usize, Call>,
+    }
+    /// The service that it calls.
+    role service: Service {
+        /// Its health.
+        health: Health = Health::Well,
+        /// The number of outages left.
+        outages: usize = params.outages,
+    }
+    tagged;
     properties properties::all();
 
     labels {
@@ -85,3 +130,6 @@ quorate::protocol! {
         }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<CircuitBreaker>;

@@ -3,9 +3,8 @@
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
-use super::CircuitBreaker;
-use super::breaker::{Breaker, CallerState};
-use super::member::{Member, State};
+use super::breaker::Breaker;
+use super::{Caller, CircuitBreaker, Member, State};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<CircuitBreaker>> {
@@ -33,15 +32,15 @@ pub(super) fn all() -> Vec<Property<CircuitBreaker>> {
     ]
 }
 
-fn caller(_: &CircuitBreaker, node: &Node<'_, Member>) -> Option<CallerState> {
+fn caller(_: &CircuitBreaker, node: &Node<'_, Member>) -> Option<Caller> {
     if let State::Caller(me) = node.state? { Some(me.clone()) } else { None }
 }
 
-fn of(all: &[Option<CallerState>]) -> Option<&CallerState> {
+fn of(all: &[Option<Caller>]) -> Option<&Caller> {
     all.iter().flatten().next()
 }
 
-fn too_many(it: &CircuitBreaker, all: &[Option<CallerState>]) -> Option<Evidence> {
+fn too_many(it: &CircuitBreaker, all: &[Option<Caller>]) -> Option<Evidence> {
     match of(all)?.breaker {
         Breaker::Closed { failures } if failures >= it.params.threshold => {
             Some(Evidence::new(format!("{failures} consecutive calls have failed, but the breaker is closed")))
@@ -50,36 +49,28 @@ fn too_many(it: &CircuitBreaker, all: &[Option<CallerState>]) -> Option<Evidence
     }
 }
 
-fn call_while_open(
-    _: &CircuitBreaker,
-    before: &[Option<CallerState>],
-    after: &[Option<CallerState>],
-) -> Option<Evidence> {
+fn call_while_open(_: &CircuitBreaker, before: &[Option<Caller>], after: &[Option<Caller>]) -> Option<Evidence> {
     let before = of(before)?;
     let after = of(after)?;
     let number = after.calls.keys().find(|number| !before.calls.contains_key(number))?;
     (before.breaker == Breaker::Open).then(|| Evidence::new(format!("call {number} is made while the breaker is open")))
 }
 
-fn two_probes(_: &CircuitBreaker, all: &[Option<CallerState>]) -> Option<Evidence> {
+fn two_probes(_: &CircuitBreaker, all: &[Option<Caller>]) -> Option<Evidence> {
     let probes = of(all)?.probes();
     (probes > 1).then(|| Evidence::new(format!("{probes} probes are in progress")))
 }
 
-fn closed_by_another(
-    _: &CircuitBreaker,
-    before: &[Option<CallerState>],
-    after: &[Option<CallerState>],
-) -> Option<Evidence> {
+fn closed_by_another(_: &CircuitBreaker, before: &[Option<Caller>], after: &[Option<Caller>]) -> Option<Evidence> {
     let before = of(before)?;
     let after = of(after)?;
-    let is_closed = |me: &CallerState| matches!(me.breaker, Breaker::Closed { .. });
+    let is_closed = |me: &Caller| matches!(me.breaker, Breaker::Closed { .. });
     let by_probe = before.calls.iter().any(|(number, call)| call.is_probe && !after.calls.contains_key(number));
     let is_wrong = !is_closed(before) && is_closed(after) && !by_probe;
     is_wrong.then(|| Evidence::new("the breaker closes on the reply to a call from before it opened"))
 }
 
-fn not_closed(_: &CircuitBreaker, all: &[Option<CallerState>]) -> Option<Evidence> {
+fn not_closed(_: &CircuitBreaker, all: &[Option<Caller>]) -> Option<Evidence> {
     let what = match of(all)?.breaker {
         Breaker::Closed { .. } => return None,
         Breaker::Open => "the breaker is open",

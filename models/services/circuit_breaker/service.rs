@@ -1,55 +1,32 @@
 //! The service: it fails and recovers.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
-use serde::Serialize;
-
-use super::message::{Commands, Health, Msg};
-
-/// The service.
-#[derive(Clone, Debug)]
-pub struct Service {
-    /// The largest number of outages.
-    pub outages: usize,
-}
-
-/// The service's state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ServiceState {
-    /// Its health.
-    pub health: Health,
-    /// The number of outages left.
-    pub outages: usize,
-}
+use super::{Cx, Health, Msg, Role, Service};
 
 impl Role for Service {
-    type Commands = Commands;
-    type State = ServiceState;
-
-    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> ServiceState {
-        let me = ServiceState { health: Health::Well, outages: self.outages };
-        proceed(me, out);
-        me
+    fn on_start(&mut self, cx: &mut Cx) {
+        self.await_change(cx);
     }
 
-    fn on_msg(&self, _: Id, me: &mut ServiceState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Call(number) = msg {
-            out.send(src, Msg::Answer { number, is_well: me.health == Health::Well });
+            cx.reply(Msg::Answer { number, is_well: self.health == Health::Well });
         }
     }
 
-    fn on_random(&self, _: Id, me: &mut ServiceState, health: &Health, out: &mut Out<Commands>) {
-        me.health = *health;
-        me.outages -= usize::from(*health == Health::Sick);
-        proceed(*me, out);
+    fn on_choice(&mut self, health: Health, cx: &mut Cx) {
+        self.health = health;
+        self.outages -= usize::from(health == Health::Sick);
+        self.await_change(cx);
     }
 }
 
-/// A failing service recovers, and a healthy one may fail.
-fn proceed(me: ServiceState, out: &mut Out<Commands>) {
-    match me {
-        ServiceState { health: Health::Sick, .. } => out.choose_random("falls or gets", vec![Health::Well]),
-        ServiceState { outages: 0, .. } => {}
-        ServiceState { .. } => out.choose_random("falls or gets", vec![Health::Sick]),
+impl Service {
+    /// A failing service recovers, and a healthy one may fail.
+    fn await_change(&self, cx: &mut Cx) {
+        match self.health {
+            Health::Sick => cx.choose_for("falls or gets", [Health::Well]),
+            Health::Well if self.outages == 0 => {}
+            Health::Well => cx.choose_for("falls or gets", [Health::Sick]),
+        }
     }
 }
