@@ -1,67 +1,48 @@
 //! The database: the effects of requests, and a record of each client's last request.
 
-use quorate::model::{Deviations, Role};
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::message::{Commands, DatabaseState, Msg, RequestId, Stored};
-use super::{Deviation, Effect};
-
-/// The database.
-#[derive(Clone, Debug)]
-pub struct Database {
-    pub(super) effect: Effect,
-    pub(super) deviations: Deviations<Deviation>,
-}
+use super::{Cx, Database, Deviation, Effect, Msg, RequestId, Role, Stored};
 
 impl Database {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// Executes a forwarded request unless it was already executed (RIFL 3.2). A client has one open request, so only
     /// its last one needs a record, and older ones are stale.
-    fn execute(
-        &self,
-        database: Id,
-        me: &mut DatabaseState,
-        server: Id,
-        client: Id,
-        id: RequestId,
-        out: &mut Out<Commands>,
-    ) {
+    fn execute(&mut self, server: Id, client: Id, id: RequestId, cx: &mut Cx) {
         // One table for all servers.
-        let table = Some(server).filter(|_| self.breaks(Deviation::LocalRecords));
-        let last = me.records.get(&(table, client)).copied().unwrap_or_default();
-        let is_older = id < last && !self.breaks(Deviation::TakeOlder);
+        let table = Some(server).filter(|_| cx.has(Deviation::LocalRecords));
+        let last = self.records.get(&(table, client)).copied().unwrap_or_default();
+        let is_older = id < last && !cx.has(Deviation::TakeOlder);
         let is_known = is_older || id == last;
         let number = id.number;
-        if is_known && !self.breaks(Deviation::NoRecords) {
-            return out.send(server, Msg::Executed { client, number });
+        if is_known && !cx.has(Deviation::NoRecords) {
+            return cx.send(server, Msg::Executed { client, number });
         }
-        me.records.insert((table, client), id);
-        if self.breaks(Deviation::RecordFirst) {
-            return out.send(database, Msg::Write { server, client, number });
+        self.records.insert((table, client), id);
+        if cx.has(Deviation::RecordFirst) {
+            return cx.send(cx.id(), Msg::Write { server, client, number });
         }
-        self.write(me, server, client, number, out);
+        self.write(server, client, number, cx);
     }
 
-    fn write(&self, me: &mut DatabaseState, server: Id, client: Id, number: usize, out: &mut Out<Commands>) {
-        self.take_effect(me.effects.entry(client).or_default(), number);
-        out.save(Stored::Database(self.saved(me)));
-        out.send(server, Msg::Executed { client, number });
+    /// Saves the effect of a request before it reports it.
+    fn write(&mut self, server: Id, client: Id, number: usize, cx: &mut Cx) {
+        self.take_effect(client, number, cx);
+        cx.save(Stored::Database(self.saved(cx)));
+        cx.send(server, Msg::Executed { client, number });
     }
 
-    fn take_effect(&self, effects: &mut Vec<usize>, number: usize) {
-        match self.effect {
+    fn take_effect(&mut self, client: Id, number: usize, cx: &Cx) {
+        let effects = self.effects.entry(client).or_default();
+        match cx.params.effect {
             Effect::Put if effects.last() == Some(&number) => {}
             Effect::Add | Effect::Put => effects.push(number),
         }
     }
 
     /// The effect and its record survive a crash together.
-    fn saved(&self, me: &DatabaseState) -> DatabaseState {
-        let mut saved = me.clone();
-        if self.breaks(Deviation::VolatileRecords) {
+    fn saved(&self, cx: &Cx) -> Database {
+        let mut saved = self.clone();
+        if cx.has(Deviation::VolatileRecords) {
             saved.records.clear();
         }
         saved
@@ -69,17 +50,16 @@ impl Database {
 }
 
 impl Role for Database {
-    type Commands = Commands;
-    type State = DatabaseState;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, _: &mut Out<Commands>) -> DatabaseState {
-        if let Some(Stored::Database(saved)) = saved { saved.clone() } else { DatabaseState::default() }
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Database(saved)) = cx.saved() {
+            self.clone_from(saved);
+        }
     }
 
-    fn on_msg(&self, database: Id, me: &mut DatabaseState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Execute { client, id } => self.execute(database, me, src, client, id, out),
-            Msg::Write { server, client, number } => self.write(me, server, client, number, out),
+            Msg::Execute { client, id } => self.execute(cx.sender(), client, id, cx),
+            Msg::Write { server, client, number } => self.write(server, client, number, cx),
             Msg::Request(_) | Msg::Reply { .. } | Msg::Executed { .. } => {}
         }
     }

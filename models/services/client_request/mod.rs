@@ -1,5 +1,10 @@
 //! Exactly-once requests: request ids, retries and deduplication.
 //!
+//! A client gets no answer, and cannot know whether its request has taken effect. How can it retry safely?
+//!
+//! The database executes request 1 and records its id, but the reply is lost. The client sends request 1 again, perhaps
+//! to another server. The database finds the id in its records, and only repeats the reply.
+//!
 //! **Source.** Andrew Birrell and Bruce Nelson, [*Implementing Remote Procedure
 //! Calls*](https://doi.org/10.1145/2080.357392) (TOCS 1984): a call is repeated until it is answered, and has an id by
 //! which the callee detects duplicates; Collin Lee, Seo Jin Park, Ankita Kejriwal, Satoshi Matsushita and John
@@ -19,27 +24,17 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | messages, and what survives a crash |
 //! | `client` | a client: asking and asking again |
 //! | `server` | a server: passing on |
 //! | `database` | effects, and records of requests |
-//! | `member` | clients, servers and the database as one actor |
 //! | `properties` | the properties and the assumption |
 
 mod client;
 mod database;
-mod member;
-mod message;
 mod properties;
 mod server;
 
 use quorate::model::{Assumption, Environment, Hints};
-
-pub use client::{Client, ClientState};
-pub use database::Database;
-pub use member::{Member, State};
-pub use message::{Commands, DatabaseState, Msg, RequestId, Stored, Timer};
-pub use server::Server;
 
 quorate::choice_param! {
     /// What a request does.
@@ -93,10 +88,86 @@ quorate::protocol! {
         RecordFirst breaks answer_means_effect,
     }
 
-    role client: [Member; params.clients] =
-        Member::Client(Client { servers: server.to_vec(), params: params.clone(), deviations });
-    role server: [Member; params.servers] = Member::Server(Server { database, deviations });
-    role database: Member = Member::Database(Database { effect: params.effect, deviations });
+    /// The id of a request among those of its client.
+    #[derive(Copy, Default)]
+    struct RequestId {
+        /// Its number, from 1.
+        pub number: usize,
+        /// Always 0: a retry is the same request.
+        pub attempt: usize,
+    }
+
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Client to server: a request.
+        Request(RequestId),
+        /// Server to client: it is done.
+        Reply {
+            /// The number of the request.
+            number: usize,
+        },
+        /// Server to database: execute this request.
+        Execute {
+            /// Whose request it is.
+            client: Id,
+            /// Its id.
+            id: RequestId,
+        },
+        /// To the server: it is done.
+        Executed {
+            /// Whose request it is.
+            client: Id,
+            /// Its number.
+            number: usize,
+        },
+        /// Database to itself: write the effect of a recorded request. Only with `record-first`.
+        Write {
+            /// The server that waits for the result.
+            server: Id,
+            /// Whose request it is.
+            client: Id,
+            /// Its number.
+            number: usize,
+        },
+    }
+
+    /// No answer has arrived.
+    #[derive(Copy)]
+    struct Timer;
+
+    /// The server that the balancer picks.
+    type Choice = Id;
+
+    /// The state that survives a crash.
+    enum Stored {
+        /// The number of a client's open request. After a restart the client retries it with the same id.
+        Client(usize),
+        /// What is in the database.
+        Database(Database),
+    }
+
+    /// A client, which has one request open at a time.
+    role client: [Client; params.clients] {
+        /// The number of its open request, from 1. One past the last when all are answered.
+        number: usize = 1,
+        /// How often it was sent.
+        sent: usize,
+    }
+    /// A server, which remembers nothing.
+    role server: [Server; params.servers] {}
+    /// The database, which executes requests.
+    #[derive(PartialOrd, Ord)]
+    role database: Database {
+        /// The requests of each client that took effect, by number and in order. The same value put again has no
+        /// effect.
+        effects: BTreeMap<Id, Vec<usize>>,
+        /// The last request of each client, in the table where it is found.
+        records: BTreeMap<(Option<Id>, Id), RequestId>,
+    }
+    storage Stored;
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -126,3 +197,6 @@ quorate::protocol! {
         }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ClientRequest>;

@@ -6,9 +6,7 @@ use quorate::Id;
 use quorate::model::{Assumption, Condition, Node, Property, World};
 use quorate::system::Evidence;
 
-use super::ClientRequest;
-use super::member::{Member, State};
-use super::message::{Msg, Stored};
+use super::{ClientRequest, Member, Msg, State, Stored};
 
 /// The requests of each client that took effect, in order.
 type Effects = BTreeMap<Id, Vec<usize>>;
