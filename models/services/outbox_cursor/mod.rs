@@ -17,15 +17,12 @@
 //! [Eventuous/eventuous#222]: https://github.com/Eventuous/eventuous/issues/222
 
 mod database;
-mod member;
-mod message;
 mod properties;
 mod reader;
+mod stored;
 
-pub use database::Database;
-pub use member::{Member, State};
-pub use message::{Msg, Progress, Row, Status, Stored, Table, Timer};
-pub use reader::{Gap, Reader, ReaderState};
+pub use reader::Gap;
+pub use stored::{Progress, Row, Status, Stored, Table};
 
 quorate::choice_param! {
     /// How the reader avoids skipping a row that commits late.
@@ -80,8 +77,53 @@ quorate::protocol! {
         VolatileCursor breaks at_most_once,
     }
 
-    role database: Member = Member::Database(Database { outbox: protocol.clone() });
-    role reader: Member = Member::Reader(Reader { database, outbox: protocol.clone() });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// To the database: selects the first visible row after the cursor.
+        Select {
+            /// The reader's cursor.
+            after: usize,
+        },
+        /// To the reader: the result.
+        Selected {
+            /// The cursor of the query.
+            after: usize,
+            /// The row, if there is one.
+            row: Option<Row>,
+        },
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// The next transaction gets its id.
+        Begin,
+        /// The transaction with this id inserts its event.
+        Insert(usize),
+        /// The transaction with this id commits.
+        Commit(usize),
+        /// The transaction with this id rolls back.
+        Rollback(usize),
+        /// The reader queries the table.
+        Poll,
+        /// The reader has waited long enough for a missing position.
+        GapTimeout,
+    }
+
+    /// The database. Its timers are the statements of the writers.
+    type Database = Table;
+
+    role database: Database from Table::default();
+    /// The reader, which processes the events.
+    role reader: Reader {
+        /// The cursor and the processed rows.
+        progress: Progress,
+        /// The gap after the cursor, if it has seen one.
+        gap: Option<Gap>,
+    }
+    storage Stored;
+    tagged;
     properties properties::all();
 
     labels {
@@ -103,17 +145,16 @@ quorate::protocol! {
 }
 
 impl OutboxCursor {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     fn uses(&self, repair: Repair) -> bool {
-        self.params.repair == repair && !self.breaks(Deviation::NoRepair)
+        self.params.repair == repair && !self.has(Deviation::NoRepair)
     }
 
     /// The column by which the query sorts, and which the cursor refers to.
     fn sort_key(&self, row: Row) -> usize {
-        let by_transaction = self.uses(Repair::OldestOpen) && !self.breaks(Deviation::OrderByPosition);
+        let by_transaction = self.uses(Repair::OldestOpen) && !self.has(Deviation::OrderByPosition);
         if by_transaction { row.transaction } else { row.position }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<OutboxCursor>;

@@ -4,7 +4,7 @@ use quorate::model::{Property, PropertyBuilder};
 use quorate::system::Evidence;
 
 use super::OutboxCursor;
-use super::message::{Progress, Row, Status, Stored, Table};
+use super::stored::{Progress, Row, Status, Stored, Table};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<OutboxCursor>> {

@@ -1,12 +1,9 @@
 //! The reader: it polls for the next row, and moves its cursor.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::message::{Commands, Msg, Progress, Row, Stored, Timer};
-use super::{Deviation, OutboxCursor, Repair};
-use crate::stores::ticks;
+use super::stored::{Row, Stored};
+use super::{Cx, Deviation, Msg, Reader, Repair, Role, Timer};
 
 /// A missing position after the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -17,73 +14,57 @@ pub enum Gap {
     TimedOut,
 }
 
-/// The state of the reader.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ReaderState {
-    /// The cursor and the processed rows.
-    pub progress: Progress,
-    /// The gap after the cursor, if it has seen one.
-    pub gap: Option<Gap>,
-}
-
-/// The reader.
-#[derive(Clone, Debug)]
-pub struct Reader {
-    pub(super) database: Id,
-    pub(super) outbox: OutboxCursor,
-}
-
 impl Reader {
-    fn on_row(&self, me: &mut ReaderState, row: Row, out: &mut Out<Commands>) {
-        let has_timeout = self.outbox.uses(Repair::GapTimeout);
-        let waits = has_timeout || self.outbox.uses(Repair::WaitForGaps);
-        if !waits || row.position == me.progress.cursor + 1 || me.gap == Some(Gap::TimedOut) {
-            return self.process(me, row, out);
+    /// Processes a row, unless it waits for a missing position before it.
+    fn on_row(&mut self, row: Row, cx: &mut Cx) {
+        let has_timeout = cx.uses(Repair::GapTimeout);
+        let waits = has_timeout || cx.uses(Repair::WaitForGaps);
+        if !waits || row.position == self.progress.cursor + 1 || self.gap == Some(Gap::TimedOut) {
+            return self.process(row, cx);
         }
-        if has_timeout && (me.gap.is_none() || self.outbox.breaks(Deviation::GapTimerRestarts)) {
-            out.set_timer(Timer::GapTimeout, ticks(self.outbox.params.gap_timeout as u8));
+        if has_timeout && (self.gap.is_none() || cx.has(Deviation::GapTimerRestarts)) {
+            let ticks = cx.params.gap_timeout as u64;
+            cx.set_timer_ms(Timer::GapTimeout, ticks..=ticks);
         }
-        me.gap = Some(Gap::Awaited);
+        self.gap = Some(Gap::Awaited);
     }
 
     /// Saves the effect of an event and the new cursor in one transaction.
-    fn process(&self, me: &mut ReaderState, row: Row, out: &mut Out<Commands>) {
-        me.gap = None;
-        out.cancel_timer(Timer::GapTimeout);
-        me.progress.processed.push(row);
-        me.progress.cursor = self.outbox.sort_key(row);
-        out.save(Stored::Progress(me.progress.clone()));
+    fn process(&mut self, row: Row, cx: &mut Cx) {
+        self.gap = None;
+        cx.cancel_timer(Timer::GapTimeout);
+        self.progress.processed.push(row);
+        self.progress.cursor = cx.sort_key(row);
+        cx.save(Stored::Progress(self.progress.clone()));
     }
 }
 
 impl Role for Reader {
-    type Commands = Commands;
-    type State = ReaderState;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> ReaderState {
-        let mut progress = if let Some(Stored::Progress(saved)) = saved { saved.clone() } else { Progress::default() };
-        if self.outbox.breaks(Deviation::VolatileCursor) {
-            progress.cursor = 0;
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Progress(saved)) = cx.saved() {
+            self.progress.clone_from(saved);
         }
-        out.set_timer(Timer::Poll, ticks(1));
-        ReaderState { progress, gap: None }
+        if cx.has(Deviation::VolatileCursor) {
+            self.progress.cursor = 0;
+        }
+        cx.set_timer_ms(Timer::Poll, 1..=1);
     }
 
-    fn on_msg(&self, _: Id, me: &mut ReaderState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         if let Msg::Selected { after, row } = msg
-            && after == me.progress.cursor
+            && after == self.progress.cursor
         {
-            out.set_timer(Timer::Poll, ticks(1));
+            cx.set_timer_ms(Timer::Poll, 1..=1);
             if let Some(row) = row {
-                self.on_row(me, row, out);
+                self.on_row(row, cx);
             }
         }
     }
 
-    fn on_timeout(&self, _: Id, me: &mut ReaderState, timer: &Timer, out: &mut Out<Commands>) {
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
         match timer {
-            Timer::Poll => out.send(self.database, Msg::Select { after: me.progress.cursor }),
-            Timer::GapTimeout => me.gap = Some(Gap::TimedOut),
+            Timer::Poll => cx.send(cx.database, Msg::Select { after: self.progress.cursor }),
+            Timer::GapTimeout => self.gap = Some(Gap::TimedOut),
             Timer::Begin | Timer::Insert(_) | Timer::Commit(_) | Timer::Rollback(_) => {}
         }
     }

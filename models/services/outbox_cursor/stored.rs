@@ -1,9 +1,6 @@
-//! Messages, timers and the durable state.
+//! The durable state: the table, and the reader's progress.
 
 use serde::Serialize;
-
-/// The commands that a role can issue.
-pub(super) type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
 
 /// A row of the outbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -12,40 +9,6 @@ pub struct Row {
     pub transaction: usize,
     /// Its number from the sequence, from 1.
     pub position: usize,
-}
-
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Msg {
-    /// To the database: selects the first visible row after the cursor.
-    Select {
-        /// The reader's cursor.
-        after: usize,
-    },
-    /// To the reader: the result.
-    Selected {
-        /// The cursor of the query.
-        after: usize,
-        /// The row, if there is one.
-        row: Option<Row>,
-    },
-}
-
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Timer {
-    /// The next transaction gets its id.
-    Begin,
-    /// The transaction with this id inserts its event.
-    Insert(usize),
-    /// The transaction with this id commits.
-    Commit(usize),
-    /// The transaction with this id rolls back.
-    Rollback(usize),
-    /// The reader queries the table.
-    Poll,
-    /// The reader has waited long enough for a missing position.
-    GapTimeout,
 }
 
 /// The status of a transaction.
