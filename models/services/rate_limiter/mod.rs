@@ -1,5 +1,10 @@
 //! A rate limiter: it admits only a limited number of requests in any window of time.
 //!
+//! Several servers share a limit of two requests in four ticks. How many requests can really get through?
+//!
+//! With a counter that expires, one request starts it at tick 0, and a second comes at tick 3. The counter expires at
+//! tick 4, and two more are admitted: three within two ticks. A log of the times of the requests prevents that.
+//!
 //! **Source.** The documentation of Redis, command [`INCR`](https://redis.io/docs/latest/commands/incr/), pattern *rate
 //! limiter 2*: a counter that starts with the first request, and what happens if the caller fails between `INCR` and
 //! `EXPIRE`; Jonathan Turner, *New Directions in Communications* (1986), on the leaky bucket, the dual of the token
@@ -17,25 +22,15 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | messages and timers |
 //! | `server` | a server |
 //! | `store` | the store: what it has counted, and what it lets through |
-//! | `member` | servers and store as one actor |
 //! | `properties` | the properties |
 
-mod member;
-mod message;
 mod properties;
 mod server;
 mod store;
 
-use quorate::Id;
 use quorate::model::{Environment, Hints};
-
-pub use member::{Member, State};
-pub use message::{Commands, Msg, Timer};
-pub use server::{Server, ServerState};
-pub use store::{Store, StoreState};
 
 quorate::choice_param! {
     /// How the store counts admitted requests.
@@ -82,11 +77,63 @@ quorate::protocol! {
         ExpireApart breaks opens_again,
     }
 
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Server to store, one script: admit a request if there is room, and count it.
+        Take,
+        /// Server to store: is there room?
+        Look,
+        /// Server to store: count an admitted request.
+        Count,
+        /// Server to store: the counter is to expire.
+        Expire,
+        /// To the server: it is done.
+        Taken {
+            /// Whether the counter is now 1.
+            is_first: bool,
+        },
+        /// To the server.
+        Seen {
+            /// Whether there is room.
+            has_room: bool,
+        },
+    }
+
+    /// The timers.
+    enum Timer {
+        /// A request arrives at a server.
+        Request,
+        /// The counter expires.
+        Window,
+        /// A token comes into the bucket.
+        Token,
+    }
+
+    /// A server, which handles one request at a time.
+    enum Server {
+        /// It can be asked.
+        Idle,
+        /// It has asked the store.
+        Asking,
+    }
+
     require params.algorithm != Algorithm::TokenBucket || params.window.is_multiple_of(params.limit),
         "{} tokens cannot be spread evenly over {} ticks", params.limit, params.window;
 
-    role server: [Member; params.servers] = Member::Server(Server { store, deviations });
-    role store: Member = Member::Store(Store { params: params.clone(), deviations });
+    role server: [Server; params.servers] from Server::Idle;
+    /// The store, which counts.
+    role store: Store {
+        /// The age of each admitted request in the last window, in ticks, newest first. This is the sliding log, and
+        /// the properties read it.
+        log: Vec<usize>,
+        /// The counter of this window, capped where larger values make no difference.
+        counter: usize,
+        /// The tokens in the bucket.
+        tokens: usize,
+    }
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -109,13 +156,6 @@ quorate::protocol! {
     }
 
     impl {
-        /// The store tracks the age of admitted requests.
-        fn tick_clock(&self, _: Id, state: &mut State) {
-            if let State::Store(me) = state {
-                me.grow_older(self.params.window);
-            }
-        }
-
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(
                 "the check is untimed, so the limiter's clock never advances",
@@ -124,3 +164,6 @@ quorate::protocol! {
         }
     }
 }
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<RateLimiter>;

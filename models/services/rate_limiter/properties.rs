@@ -3,9 +3,7 @@
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
-use super::RateLimiter;
-use super::member::{Member, State};
-use super::store::StoreState;
+use super::{Member, RateLimiter, State, Store};
 
 /// All properties.
 pub(super) fn all() -> Vec<Property<RateLimiter>> {
@@ -24,7 +22,7 @@ pub(super) fn all() -> Vec<Property<RateLimiter>> {
     ]
 }
 
-fn store<'a>(node: &Node<'a, Member>) -> Option<&'a StoreState> {
+fn store<'a>(node: &Node<'a, Member>) -> Option<&'a Store> {
     if let State::Store(me) = node.state? { Some(me) } else { None }
 }
 
@@ -39,6 +37,5 @@ fn more_than(limit: usize, window: usize, passed: &[usize]) -> Option<Evidence> 
 }
 
 fn has_room(it: &RateLimiter, node: &Node<'_, Member>) -> bool {
-    let rules = super::Store { params: it.params.clone(), deviations: it.deviations };
-    store(node).is_some_and(|me| rules.has_room(me))
+    store(node).is_some_and(|me| me.has_room(it))
 }
