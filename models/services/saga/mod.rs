@@ -1,5 +1,10 @@
 //! A saga: a sequence of transactions, each with a compensating transaction.
 //!
+//! How can a transaction over several services have all its effects or none, without holding locks throughout?
+//!
+//! An orchestrator books a flight at one service, and then a hotel at another. The hotel refuses, so the orchestrator
+//! cancels the flight. It logs each step before it asks for it, so after a crash it knows what may need compensation.
+//!
 //! **Source.** Hector Garcia-Molina and Kenneth Salem, [*Sagas*](https://doi.org/10.1145/38713.38742) (SIGMOD 1987):
 //! section 1 (T1..Tn, or T1..Tj and then Cj..C1, and other transactions see what is in between), 4 (the log of the
 //! execution component, backward recovery), 5 (forward recovery). Steps at other services are called over a network, as
@@ -21,16 +26,12 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | the messages |
 //! | `saved` | what is on disk |
 //! | `orchestrator` | the log, and what is asked for |
 //! | `service` | a step and its compensation |
 //! | `reader` | a reader |
-//! | `member` | all as one actor |
 //! | `properties` | the properties |
 
-mod member;
-mod message;
 mod orchestrator;
 mod properties;
 mod reader;
@@ -39,12 +40,7 @@ mod service;
 
 use quorate::model::{Environment, Hints};
 
-pub use member::{Member, State};
-pub use message::{Answer, Msg, Timer};
-pub use orchestrator::{Orchestrator, OrchestratorState};
-pub use reader::Reader;
-pub use saved::{Commands, Phase, Saved, ServiceState};
-pub use service::Service;
+pub use saved::{Phase, Saved, Service};
 
 quorate::choice_param! {
     /// What an orchestrator does after a restart during a saga.
@@ -108,10 +104,62 @@ quorate::protocol! {
         AskOnce breaks ends,
     }
 
-    // The id of the orchestrator is 0, and that of a service the number of its step.
-    role orchestrator: Member = Member::Orchestrator(Orchestrator { params: params.clone(), deviations });
-    role service: [Member; params.steps] = Member::Service(Service { locks: params.locks, deviations });
-    role reader: [Member; params.readers] = Member::Reader(Reader { at: service[0] });
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// To a service: execute the step.
+        Do,
+        /// To a service: compensate the step.
+        Undo,
+        /// To a service: the saga is done.
+        Release,
+        /// From a service to the orchestrator.
+        Answer(Answer),
+        /// From a reader to a service.
+        Read,
+        /// To a reader: whether the step is in effect.
+        Value(bool),
+    }
+
+    /// What a service answers.
+    enum Answer {
+        /// The step is done.
+        Done,
+        /// The step is not done, and will not be.
+        Refused,
+        /// The step is compensated, and will not be done.
+        Undone,
+    }
+
+    /// The timers of the orchestrator.
+    enum Timer {
+        /// No answer has arrived, and it asks again.
+        Again,
+        /// No answer has arrived, and it gives the saga up.
+        GiveUp,
+    }
+
+    /// Whether a service is able to do its step.
+    type Choice = bool;
+
+    /// The orchestrator, which runs the saga. Its id is 0.
+    role orchestrator: Orchestrator {
+        /// Its progress.
+        phase: Phase = Phase::Forward(1),
+        /// How often it has sent the current request.
+        asked: usize,
+    }
+    // The id of a service is the number of its step.
+    role service: [Service; params.steps] from Service::default();
+    /// A reader at the first service.
+    #[serde(transparent)]
+    role reader: [Reader; params.readers] {
+        /// Whether the step was in effect, once it has an answer.
+        read: Option<bool>,
+    }
+    storage Saved;
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -143,7 +191,5 @@ quorate::protocol! {
     }
 }
 
-impl Saga {
-    /// The orchestrator's id.
-    const ORCHESTRATOR: usize = 0;
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Saga>;

@@ -3,10 +3,8 @@
 use quorate::model::{Node, Property, PropertyBuilder};
 use quorate::system::Evidence;
 
-use super::Saga;
-use super::member::{Member, State};
-use super::message::Answer;
-use super::saved::{Phase, Saved, ServiceState};
+use super::saved::{Phase, Saved, Service};
+use super::{Answer, Member, Saga, State};
 
 /// What is seen of a member.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -14,7 +12,7 @@ enum Seen {
     /// The state of the orchestrator: its phase, if it has one in memory or log.
     Phase(Option<Phase>),
     /// Of a service, by the number of its step: its database.
-    Service(usize, ServiceState),
+    Service(usize, Service),
     /// The state of a reader: what it has read.
     Reader(Option<bool>),
 }
@@ -49,9 +47,9 @@ fn seen(it: &Saga, node: &Node<'_, Member>) -> Seen {
         (Some(State::Orchestrator(me)), _) => Seen::Phase(Some(me.phase.clone())),
         (None, Some(Saved::Orchestrator(phase))) => Seen::Phase(Some(phase.clone())),
         (Some(State::Service(me)), _) | (None, Some(Saved::Service(me))) => Seen::Service(node.id.into(), me.clone()),
-        (Some(State::Reader(read)), _) => Seen::Reader(*read),
+        (Some(State::Reader(reader)), _) => Seen::Reader(reader.read),
         (None, None) if (1..=it.params.steps).contains(&node.id.into()) => {
-            Seen::Service(node.id.into(), ServiceState::default())
+            Seen::Service(node.id.into(), Service::default())
         }
         (None, None) => Seen::Phase(None),
     }
@@ -61,7 +59,7 @@ fn phase(all: &[Seen]) -> Option<&Phase> {
     all.iter().find_map(|seen| if let Seen::Phase(phase) = seen { phase.as_ref() } else { None })
 }
 
-fn services(all: &[Seen]) -> impl Iterator<Item = (usize, &ServiceState)> {
+fn services(all: &[Seen]) -> impl Iterator<Item = (usize, &Service)> {
     all.iter().filter_map(|seen| if let Seen::Service(step, it) = seen { Some((*step, it)) } else { None })
 }
 
@@ -120,7 +118,7 @@ fn compensated(all: &[Seen]) -> Option<String> {
 }
 
 fn undone_first(all: &[Seen]) -> Option<String> {
-    let is_first = |service: &ServiceState| service.done == 0 && service.answered == Some(Answer::Undone);
+    let is_first = |service: &Service| service.done == 0 && service.answered == Some(Answer::Undone);
     let (step, _) = services(all).find(|(_, service)| is_first(service))?;
     Some(format!("the compensation of step {step} arrived before the step"))
 }

@@ -4,10 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::message::{Answer, Msg, Timer};
-
-/// The commands that a role can issue. A random choice is whether a service is able to do its step.
-pub type Commands = quorate::model::Commands<Msg, Timer, bool, Saved>;
+use super::Answer;
 
 /// What a member has on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -15,7 +12,7 @@ pub enum Saved {
     /// The log of the orchestrator: its last record.
     Orchestrator(Phase),
     /// The database of a service.
-    Service(ServiceState),
+    Service(Service),
 }
 
 /// The logged progress of a saga.
@@ -33,7 +30,7 @@ pub enum Phase {
 
 /// A service's state: all of it is in its database.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct ServiceState {
+pub struct Service {
     /// Whether the step succeeded, once it was tried. For example, a hotel may have no rooms left.
     pub able: Option<bool>,
     /// Its last reply, by which it detects duplicates.
@@ -46,7 +43,7 @@ pub struct ServiceState {
     pub released: bool,
 }
 
-impl ServiceState {
+impl Service {
     /// Whether the step has an effect that was not compensated.
     pub fn is_in_effect(&self) -> bool {
         self.done > self.undone
