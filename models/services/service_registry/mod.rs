@@ -1,5 +1,10 @@
 //! A service registry: instances send heartbeats, and clients look up which instance to call.
 //!
+//! How does a client find an instance that is up, if instances crash without notice?
+//!
+//! An instance sends a heartbeat every two ticks, and each renews its entry for four. When the instance crashes, its
+//! entry expires. Until then a client may still call it: that call times out, and the client tries another instance.
+//!
 //! **Source.** Cary Gray and David Cheriton, [*Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache
 //! Consistency*](https://doi.org/10.1145/74850.74870) (SOSP 1989), for entries that expire; Tushar Chandra and Sam
 //! Toueg, *Unreliable Failure Detectors for Reliable Distributed Systems* (JACM 1996), for completeness and accuracy,
@@ -17,24 +22,15 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `message` | messages, timers, spans of time |
 //! | `registry` | instances and the registry |
-//! | `member` | all members as one actor |
 //! | `client` | the client |
 //! | `properties` | the properties |
 
 mod client;
-mod member;
-mod message;
 mod properties;
 mod registry;
 
 use quorate::model::{Environment, Hints};
-
-pub use client::{Client, ClientState};
-pub use member::{Member, State};
-pub use message::{Commands, Msg, Timer};
-pub use registry::{Instance, Registry};
 
 quorate::protocol! {
     /// Service registry with leases.
@@ -75,9 +71,59 @@ quorate::protocol! {
         NeverGiveUp breaks answered,
     }
 
-    role instance: [Member; params.instances] = Member::Instance(Instance { registry, beat: params.beat });
-    role registry: Member = Member::Registry(Registry { params: params.clone(), deviations });
-    role client: Member = Member::Client(Client { registry, params: params.clone(), deviations });
+    /// A message.
+    enum Msg {
+        /// Instance to registry: the first heartbeat after a start.
+        Register,
+        /// Instance to registry: a later heartbeat.
+        Heartbeat,
+        /// Client to registry: which instances are there?
+        Lookup,
+        /// To the client: the listed instances.
+        List(BTreeSet<Id>),
+        /// Client to instance: a call.
+        Call,
+        /// To the client: the result.
+        Answer,
+    }
+
+    /// The timers.
+    #[derive(Copy)]
+    enum Timer {
+        /// An instance sends a heartbeat.
+        Beat,
+        /// The entry of this instance expires.
+        Expire(Id),
+        /// The client asks for the list.
+        Refresh,
+        /// The client gives a call up.
+        GiveUp,
+    }
+
+    /// The instance that the client calls.
+    type Choice = Id;
+
+    /// An instance of a service.
+    role instance: [Instance; params.instances] {}
+    /// The registry.
+    #[serde(transparent)]
+    role registry: Registry {
+        /// The instances whose entries have not expired.
+        listed: BTreeSet<Id>,
+    }
+    /// The client.
+    role client: Client {
+        /// The instances that it knows.
+        list: BTreeSet<Id>,
+        /// The instance whose reply it awaits.
+        calls: Option<Id>,
+        /// Whether it was answered: it has no more to ask.
+        is_answered: bool,
+    }
+    // The registry saves its list.
+    storage BTreeSet<Id>;
+    tagged;
+    asymmetric;
     properties properties::all();
 
     labels {
@@ -116,3 +162,11 @@ quorate::protocol! {
         }
     }
 }
+
+/// Sets a timer that fires after exactly this many ticks.
+fn set_timer_after(ticks: usize, timer: Timer, cx: &mut Cx) {
+    cx.set_timer_ms(timer, ticks as u64..=ticks as u64);
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ServiceRegistry>;

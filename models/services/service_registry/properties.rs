@@ -6,8 +6,7 @@ use quorate::Id;
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
-use super::ServiceRegistry;
-use super::member::{Member, State};
+use super::{Member, ServiceRegistry, State};
 
 /// What a property reads of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -49,8 +48,8 @@ pub(super) fn all() -> Vec<Property<ServiceRegistry>> {
 fn seen(_: &ServiceRegistry, node: &Node<'_, Member>) -> Seen {
     match node.state {
         None => Seen::Down,
-        Some(State::Instance) => Seen::Instance,
-        Some(State::Registry(listed)) => Seen::Registry(listed.clone()),
+        Some(State::Instance(_)) => Seen::Instance,
+        Some(State::Registry(me)) => Seen::Registry(me.listed.clone()),
         Some(State::Client(me)) => Seen::Client { calls: me.calls, is_answered: me.is_answered },
     }
 }
