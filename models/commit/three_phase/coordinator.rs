@@ -2,27 +2,26 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Gather};
-use quorate::{Id, Out};
+use quorate::Id;
+use quorate::model::Gather;
 use serde::Serialize;
 
-use super::{Awaited, Deviation, Log, Msg, NEXT, Overdue, Phase, Pick, Sizes, ThreePhaseActor, watch};
+use super::{Awaited, Choice, Cx, Deviation, Log, Msg, NEXT, Overdue, Phase, Role, announce_crash, watch};
 use crate::commit::decision::{Multicast, Outcome, Vote};
 
 /// The coordinator of one transaction.
-#[derive(Clone, Debug)]
-pub struct Coordinator {
-    /// The participants. Invariant: not empty.
-    pub participants: BTreeSet<Id>,
-    /// How it multicasts, and how it learns of crashes.
-    pub sizes: Sizes,
-    /// The active deviations.
-    pub deviations: Deviations<Deviation>,
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum Coordinator {
+    /// It has crashed, and that is noticed.
+    Buried,
+    /// It takes part.
+    #[serde(untagged)]
+    Live(LiveCoordinator),
 }
 
-/// The coordinator's state.
+/// The state of a coordinator that has not crashed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct CoordinatorState {
+pub struct LiveCoordinator {
     /// The nodes that it considers crashed.
     pub dead: BTreeSet<Id>,
     /// Its phase.
@@ -66,72 +65,87 @@ impl Stage {
     }
 }
 
-impl Coordinator {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Coordinator {
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            None => *self = Self::Live(LiveCoordinator::start(cx)),
+            Some(log) => announce_crash(*log, cx),
+        }
     }
 
-    /// Phase 1 begins: all are asked whether they can commit (\[BHG\] 7.5, step 1).
-    pub(super) fn start(&self, out: &mut Out<ThreePhaseActor>) -> CoordinatorState {
-        out.save(Log::of(Phase::Working));
-        let voting = Stage::Voting { unsent: self.participants.clone(), yes: BTreeSet::new() };
-        let mut state = CoordinatorState { dead: BTreeSet::new(), stage: self.begin(voting, out) };
-        self.proceed(&mut state, out);
-        state
-    }
-
-    pub(super) fn on_msg(&self, state: &mut CoordinatorState, src: Id, msg: Msg, out: &mut Out<ThreePhaseActor>) {
-        if state.dead.contains(&src) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        if me.dead.contains(&cx.sender()) {
             return;
         }
         match msg {
-            Msg::Yes => self.count(state, src, Vote::Yes, out),
-            Msg::No => self.count(state, src, Vote::No, out),
-            Msg::Ack => note_ack(state, src),
-            Msg::Down => self.bury(state, src, out),
-            Msg::CanCommit
-            | Msg::PreCommit
-            | Msg::Commit
-            | Msg::Abort
-            | Msg::StateReq
-            | Msg::StateIs(_)
-            | Msg::Gone(_) => {}
+            Msg::Yes => me.count(Vote::Yes, cx),
+            Msg::No => me.count(Vote::No, cx),
+            Msg::Ack => me.note_ack(cx.sender()),
+            Msg::Down => me.bury(cx.sender(), cx),
+            _ => {}
         }
-        self.proceed(state, out);
+        me.proceed(cx);
     }
 
-    pub(super) fn on_timeout(&self, state: &mut CoordinatorState, overdue: Overdue, out: &mut Out<ThreePhaseActor>) {
-        self.bury(state, overdue.0, out);
-        self.proceed(state, out);
+    fn on_timer(&mut self, Overdue(who): Overdue, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        me.bury(who, cx);
+        me.proceed(cx);
+    }
+
+    fn on_choice(&mut self, choice: Choice, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        if let Choice::SendTo(to) = choice {
+            me.send_next(to, cx);
+        }
+    }
+}
+
+impl LiveCoordinator {
+    /// Phase 1 begins: all are asked whether they can commit (\[BHG\] 7.5, step 1).
+    fn start(cx: &mut Cx) -> Self {
+        cx.save(Log::of(Phase::Working));
+        let voting = Stage::Voting { unsent: cx.participants.clone(), yes: BTreeSet::new() };
+        let mut me = Self { dead: BTreeSet::new(), stage: Self::begin(voting, cx) };
+        me.proceed(cx);
+        me
+    }
+
+    /// A participant has acknowledged PreCommit.
+    fn note_ack(&mut self, participant: Id) {
+        if let Stage::PreCommitting { unacked, .. } = &mut self.stage {
+            unacked.remove(&participant);
+        }
     }
 
     /// With the last Yes phase 2 begins; with a No the coordinator decides to abort, and need not inform that voter
     /// (\[BHG\] 7.5, step 3).
-    fn count(&self, state: &mut CoordinatorState, src: Id, vote: Vote, out: &mut Out<ThreePhaseActor>) {
-        let Stage::Voting { yes, .. } = &mut state.stage else { return };
+    fn count(&mut self, vote: Vote, cx: &mut Cx) {
+        let Stage::Voting { yes, .. } = &mut self.stage else { return };
         match vote {
             Vote::Yes => {
-                yes.insert(src);
+                yes.insert(cx.sender());
             }
-            Vote::No => self.decide(state, Outcome::Abort, Some(src), out),
+            Vote::No => self.decide(Outcome::Abort, Some(cx.sender()), cx),
         }
     }
 
     /// Handles a crash. The coordinator aborts if that node's vote is missing, and stops waiting for its
     /// acknowledgement (\[BHG\] 7.5, timeout actions).
-    fn bury(&self, state: &mut CoordinatorState, who: Id, out: &mut Out<ThreePhaseActor>) {
-        state.dead.insert(who);
-        state.stage.sending().0.remove(&who);
-        match &mut state.stage {
+    fn bury(&mut self, who: Id, cx: &mut Cx) {
+        self.dead.insert(who);
+        self.stage.sending().0.remove(&who);
+        match &mut self.stage {
             Stage::Voting { yes, .. } => {
-                if !yes.contains(&who) && !self.breaks(Deviation::VotesOfTheLiving) {
-                    self.decide(state, Outcome::Abort, None, out);
+                if !yes.contains(&who) && !cx.has(Deviation::VotesOfTheLiving) {
+                    self.decide(Outcome::Abort, None, cx);
                 }
             }
             Stage::PreCommitting { unacked, .. } => {
                 let acked = !unacked.remove(&who);
-                if !acked && self.breaks(Deviation::AbortWithoutAck) {
-                    self.decide(state, Outcome::Abort, None, out);
+                if !acked && cx.has(Deviation::AbortWithoutAck) {
+                    self.decide(Outcome::Abort, None, cx);
                 }
             }
             Stage::Telling { .. } => {}
@@ -140,76 +154,64 @@ impl Coordinator {
 
     /// When all have voted Yes, the coordinator sends PreCommit. It commits only when all live participants have
     /// acknowledged that (\[S81\]; \[BHG\] 7.5, steps 3 and 5).
-    fn proceed(&self, state: &mut CoordinatorState, out: &mut Out<ThreePhaseActor>) {
-        let up = &self.participants - &state.dead;
-        match &mut state.stage {
+    fn proceed(&mut self, cx: &mut Cx) {
+        let up = &cx.participants - &self.dead;
+        match &mut self.stage {
             Stage::Voting { yes, .. } => {
-                let voters = if self.breaks(Deviation::VotesOfTheLiving) { &up } else { &self.participants };
+                let voters = if cx.has(Deviation::VotesOfTheLiving) { &up } else { &cx.participants };
                 if voters.is_subset(yes) {
-                    out.save(Log::of(Phase::Committable));
-                    state.stage = self.begin(Stage::PreCommitting { unsent: up.clone(), unacked: up }, out);
-                    return self.proceed(state, out);
+                    cx.save(Log::of(Phase::Committable));
+                    self.stage = Self::begin(Stage::PreCommitting { unsent: up.clone(), unacked: up }, cx);
+                    return self.proceed(cx);
                 }
-                if !yes.is_empty() && self.breaks(Deviation::DecideEarly) {
-                    self.decide(state, Outcome::Abort, None, out);
+                if !yes.is_empty() && cx.has(Deviation::DecideEarly) {
+                    self.decide(Outcome::Abort, None, cx);
                 }
             }
             Stage::PreCommitting { unsent, unacked } => {
-                if unacked.is_empty() || (unsent.is_empty() && self.breaks(Deviation::CommitWithoutAcks)) {
-                    self.decide(state, Outcome::Commit, None, out);
+                if unacked.is_empty() || (unsent.is_empty() && cx.has(Deviation::CommitWithoutAcks)) {
+                    self.decide(Outcome::Commit, None, cx);
                 }
             }
             Stage::Telling { .. } => {}
         }
-        let unsent = state.stage.sending().0.clone();
-        watch(&self.sizes, &self.participants, (Awaited::Answers, self.awaited(state)), out);
-        out.choose_random(NEXT, unsent.into_iter().map(Pick::SendTo).collect());
+        let unsent = self.stage.sending().0.clone();
+        watch(Awaited::Answers, &self.awaited(cx), cx);
+        cx.choose_for(NEXT, unsent.into_iter().map(Choice::SendTo));
     }
 
     /// Logs the outcome, then sends it.
-    fn decide(
-        &self,
-        state: &mut CoordinatorState,
-        outcome: Outcome,
-        knows: Option<Id>,
-        out: &mut Out<ThreePhaseActor>,
-    ) {
-        out.save(Log::of(Phase::Decided(outcome)));
+    fn decide(&mut self, outcome: Outcome, knows: Option<Id>, cx: &mut Cx) {
+        cx.save(Log::of(Phase::Decided(outcome)));
         let unsent =
-            (self.participants.iter().copied()).filter(|id| !state.dead.contains(id) && knows != Some(*id)).gather();
-        state.stage = self.begin(Stage::Telling { outcome, unsent }, out);
+            (cx.participants.iter().copied()).filter(|id| !self.dead.contains(id) && knows != Some(*id)).gather();
+        self.stage = Self::begin(Stage::Telling { outcome, unsent }, cx);
     }
 
     /// Starts to send the message of `stage` to all in its `unsent`.
-    fn begin(&self, mut stage: Stage, out: &mut Out<ThreePhaseActor>) -> Stage {
-        if self.sizes.multicast == Multicast::AtOnce {
+    fn begin(mut stage: Stage, cx: &mut Cx) -> Stage {
+        if cx.params.multicast == Multicast::AtOnce {
             let (unsent, msg) = stage.sending();
-            out.broadcast(&*unsent, &msg);
+            cx.broadcast(unsent.iter(), msg);
             unsent.clear();
         }
         stage
     }
 
     /// The next send of a multicast.
-    pub(super) fn send_next(&self, state: &mut CoordinatorState, to: Id, out: &mut Out<ThreePhaseActor>) {
-        let (unsent, msg) = state.stage.sending();
+    fn send_next(&mut self, to: Id, cx: &mut Cx) {
+        let (unsent, msg) = self.stage.sending();
         unsent.remove(&to);
-        out.send(to, msg);
-        self.proceed(state, out);
+        cx.send(to, msg);
+        self.proceed(cx);
     }
 
     /// The participants whose replies are missing, once the multicast is complete.
-    fn awaited(&self, state: &CoordinatorState) -> BTreeSet<Id> {
-        match &state.stage {
-            Stage::Voting { unsent, yes } if unsent.is_empty() => &(&self.participants - yes) - &state.dead,
+    fn awaited(&self, cx: &Cx) -> BTreeSet<Id> {
+        match &self.stage {
+            Stage::Voting { unsent, yes } if unsent.is_empty() => &(&cx.participants - yes) - &self.dead,
             Stage::PreCommitting { unsent, unacked } if unsent.is_empty() => unacked.clone(),
             Stage::Voting { .. } | Stage::PreCommitting { .. } | Stage::Telling { .. } => BTreeSet::new(),
         }
-    }
-}
-
-fn note_ack(state: &mut CoordinatorState, src: Id) {
-    if let Stage::PreCommitting { unacked, .. } = &mut state.stage {
-        unacked.remove(&src);
     }
 }

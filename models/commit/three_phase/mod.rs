@@ -1,5 +1,11 @@
 //! Three-phase commit: no node commits before all know that every vote was Yes, so no node waits for a crashed one.
 //!
+//! In two-phase commit, participants that have voted Yes block if the coordinator crashes. How can they decide alone?
+//!
+//! Both participants vote Yes. The coordinator sends PreCommit to one of them, and crashes. The first participant takes
+//! its place, and asks for states. One is committable, so it moves the other there too, and commits. Had both been
+//! uncertain, no node could have committed, and it would abort.
+//!
 //! # Source
 //!
 //! D. Skeen, [*Nonblocking Commit Protocols*](https://doi.org/10.1145/582318.582339) (1981) \[S81\]; P. Bernstein, V.
@@ -77,24 +83,14 @@ mod participant;
 mod properties;
 mod termination;
 
-use std::borrow::Cow;
-use std::collections::BTreeSet;
-use std::ops::Range;
-use std::time::Duration;
-
 use quorate::model::{Environment, Facts, Gather, Hints, Step};
-use quorate::{Actor, Id, Out, choice_param};
-use serde::Serialize;
-use stateright::actor::model_timeout;
-
-pub use coordinator::{Coordinator, CoordinatorState, Stage};
-pub use participant::{Duty, Participant, ParticipantState};
-pub use properties::{Fact, Ledger};
 
 use super::decision::{Multicast, Outcome, Vote};
-use crate::stores::ticks;
+pub use coordinator::{Coordinator, LiveCoordinator, Stage};
+pub use participant::{Duty, LiveParticipant, Participant};
+pub use properties::{Fact, Ledger};
 
-choice_param! {
+quorate::choice_param! {
     /// How a node learns that another has crashed.
     pub enum Detector {
         /// It is notified after the last message from the crashed node has arrived.
@@ -164,19 +160,79 @@ quorate::protocol! {
         ObeyAgain breaks irrevocable,
     }
 
-    role coordinator: ThreePhaseActor = ThreePhaseActor::Coordinator(Coordinator {
-        participants: participant.iter().copied().gather(),
-        sizes: params.clone(),
-        deviations,
-    });
-    role participant: [ThreePhaseActor; params.participants] = ThreePhaseActor::Participant(Participant {
-        me: id,
-        coordinator,
-        peers: peers.into_iter().gather(),
-        sizes: params.clone(),
-        deviations,
-    });
-    history Ledger = Ledger::new(participant.iter().copied().gather());
+    /// The phase of a node: the states of \[S81\], with the names of \[BHG\].
+    #[derive(Copy)]
+    enum Phase {
+        /// `q`: a participant has not voted; the coordinator counts votes.
+        Working,
+        /// `w`: it has voted Yes, and does not know how the others voted.
+        Uncertain,
+        /// `p`: it knows that all have voted Yes.
+        Committable,
+        /// `c` or `a`.
+        Decided(Outcome),
+    }
+
+    /// The last record in a node's log.
+    #[derive(Copy)]
+    struct Log {
+        /// The phase that it logged.
+        pub phase: Phase,
+        /// Whether its crash has been detected. It then never takes part again.
+        pub buried: bool,
+    }
+
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Coordinator to participant: vote.
+        CanCommit,
+        /// Participant to coordinator: it votes Yes.
+        Yes,
+        /// Participant to coordinator: it votes No.
+        No,
+        /// To a participant: all have voted Yes.
+        PreCommit,
+        /// From a participant: it knows that all have voted Yes.
+        Ack,
+        /// To a participant: the transaction is committed.
+        Commit,
+        /// To a participant: the transaction is aborted.
+        Abort,
+        /// Backup to participant: requests its phase.
+        StateReq,
+        /// Participant to backup: its phase.
+        StateIs(Phase),
+        /// The failure detector: the sender has crashed, and nothing else from it is in flight.
+        Down,
+        /// With timeouts: the sender has timed out waiting for this node.
+        Gone(Id),
+    }
+
+    /// The timeout for a node.
+    #[derive(Copy)]
+    struct Overdue(pub Id);
+
+    /// The only timer.
+    type Timer = Overdue;
+
+    /// A non-deterministic choice of a node.
+    #[derive(Copy)]
+    enum Choice {
+        /// The next receiver of a multicast.
+        SendTo(Id),
+        /// Participant: its vote.
+        Vote(Vote),
+    }
+
+    // A node is live from its first start to its first crash.
+    role coordinator: Coordinator from Coordinator::Buried;
+    role participant: [Participant; params.participants] from Participant::Buried;
+    /// The participants, as a set.
+    let participants: BTreeSet<Id> = participant.iter().copied().gather();
+    storage Log;
+    asymmetric;
+    history Ledger = Ledger::new(participants);
     network Fifo;
     properties properties::properties();
 
@@ -193,13 +249,13 @@ quorate::protocol! {
             Overdue(node) => "stops waiting for {node:?}",
         }
         choice {
-            Pick::SendTo(to) => "sends next to {to:?}",
-            Pick::Vote(vote) => "votes {vote:?}",
+            Choice::SendTo(to) => "sends next to {to:?}",
+            Choice::Vote(vote) => "votes {vote:?}",
         }
     }
 
     impl {
-        fn observe(&self, step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             properties::observe(step, facts);
         }
 
@@ -237,19 +293,6 @@ quorate::protocol! {
     }
 }
 
-/// The phase of a node: the states of \[S81\], with the names of \[BHG\].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Phase {
-    /// `q`: a participant has not voted; the coordinator counts votes.
-    Working,
-    /// `w`: it has voted Yes, and does not know how the others voted.
-    Uncertain,
-    /// `p`: it knows that all have voted Yes.
-    Committable,
-    /// `c` or `a`.
-    Decided(Outcome),
-}
-
 impl Phase {
     /// The outcome, if there is one.
     pub fn outcome(self) -> Option<Outcome> {
@@ -260,46 +303,10 @@ impl Phase {
     }
 }
 
-/// The last record in a node's log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct Log {
-    /// The phase that it logged.
-    pub phase: Phase,
-    /// Whether its crash has been detected. It then never takes part again.
-    pub buried: bool,
-}
-
 impl Log {
     fn of(phase: Phase) -> Self {
         Self { phase, buried: false }
     }
-}
-
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Msg {
-    /// Coordinator to participant: vote.
-    CanCommit,
-    /// Participant to coordinator: it votes Yes.
-    Yes,
-    /// Participant to coordinator: it votes No.
-    No,
-    /// To a participant: all have voted Yes.
-    PreCommit,
-    /// From a participant: it knows that all have voted Yes.
-    Ack,
-    /// To a participant: the transaction is committed.
-    Commit,
-    /// To a participant: the transaction is aborted.
-    Abort,
-    /// Backup to participant: requests its phase.
-    StateReq,
-    /// Participant to backup: its phase.
-    StateIs(Phase),
-    /// The failure detector: the sender has crashed, and nothing else from it is in flight.
-    Down,
-    /// With timeouts: the sender has timed out waiting for this node.
-    Gone(Id),
 }
 
 impl Msg {
@@ -310,19 +317,6 @@ impl Msg {
             Outcome::Abort => Self::Abort,
         }
     }
-}
-
-/// The timeout for a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Overdue(pub Id);
-
-/// A non-deterministic choice of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Pick {
-    /// The next receiver of a multicast.
-    SendTo(Id),
-    /// Participant: its vote.
-    Vote(Vote),
 }
 
 /// The name of the choice of the next receiver.
@@ -337,139 +331,53 @@ enum Awaited {
     Leader,
 }
 
-/// Sets a timer for each of `awaited`, and cancels those of the `others`. A perfect detector needs no timers.
-fn watch(
-    sizes: &Sizes,
-    others: &BTreeSet<Id>,
-    (why, awaited): (Awaited, BTreeSet<Id>),
-    out: &mut Out<ThreePhaseActor>,
-) {
-    let patience = match sizes.detector {
-        Detector::Perfect => return,
-        Detector::Absent => model_timeout(),
-        Detector::TimeOut => patience(sizes.delay, why),
-    };
-    for other in others {
-        if awaited.contains(other) {
-            out.set_timer(Overdue(*other), patience.clone());
+impl ThreePhase {
+    /// All nodes except this one.
+    fn others(&self, node: Id) -> Vec<Id> {
+        [self.coordinator].iter().chain(self.participant).copied().filter(|other| *other != node).collect()
+    }
+
+    /// A timeout just above the longest wait, if messages take at most `delay`. Each reply restarts the other timers,
+    /// so a leader may wait for two round trips.
+    fn patience_ms(&self, why: Awaited) -> u64 {
+        let delay = self.params.delay as u64;
+        let answers = 2 * delay + 1;
+        match why {
+            Awaited::Answers => answers,
+            Awaited::Leader => 2 * delay + answers + delay + 1,
+        }
+    }
+}
+
+/// Sets a timer for each node in `awaited`, and cancels those of the others. A perfect detector needs no timers.
+fn watch(why: Awaited, awaited: &BTreeSet<Id>, cx: &mut Cx) {
+    if cx.params.detector == Detector::Perfect {
+        return;
+    }
+
+    let patience_ms = cx.patience_ms(why);
+    for other in cx.others(cx.id()) {
+        if !awaited.contains(&other) {
+            cx.cancel_timer(Overdue(other));
+        } else if cx.params.detector == Detector::TimeOut {
+            cx.set_timer_ms(Overdue(other), patience_ms..=patience_ms);
         } else {
-            out.cancel_timer(Overdue(*other));
+            cx.set_timer(Overdue(other));
         }
     }
 }
 
-/// A timeout just above the longest wait, if messages take at most `delay`. Each reply restarts the other timers, so a
-/// leader may wait for two round trips.
-fn patience(delay: usize, why: Awaited) -> Range<Duration> {
-    let delay = delay as u8;
-    let answers = 2 * delay + 1;
-    ticks(match why {
-        Awaited::Answers => answers,
-        Awaited::Leader => 2 * delay + answers + delay + 1,
-    })
+/// Models the failure detectors of all other nodes: they detect this node's crash, once.
+fn announce_crash(log: Log, cx: &mut Cx) {
+    if log.buried {
+        return;
+    }
+    if cx.params.detector == Detector::Perfect {
+        cx.broadcast(cx.others(cx.id()), Msg::Down);
+    }
+    // Last, so that another crash cannot suppress the notices.
+    cx.save(Log { buried: true, ..log });
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum ThreePhaseActor {
-    /// It decides, unless it crashes.
-    Coordinator(Coordinator),
-    /// It votes, and carries out what is decided.
-    Participant(Participant),
-}
-
-/// The volatile state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// It has crashed, and that is noticed.
-    Buried,
-    /// The state of the coordinator.
-    #[serde(untagged)]
-    Coordinator(CoordinatorState),
-    /// The state of a participant.
-    #[serde(untagged)]
-    Participant(ParticipantState),
-}
-
-const ROLE_KEPT: &str = "a node keeps its role";
-
-impl ThreePhaseActor {
-    fn others(&self) -> BTreeSet<Id> {
-        match self {
-            Self::Coordinator(me) => me.participants.clone(),
-            Self::Participant(me) => me.others(),
-        }
-    }
-
-    fn detector(&self) -> Detector {
-        match self {
-            Self::Coordinator(me) => me.sizes.detector,
-            Self::Participant(me) => me.sizes.detector,
-        }
-    }
-
-    /// Models the failure detectors of all other nodes: they detect this node's crash, once.
-    fn bury(&self, log: Log, out: &mut Out<Self>) {
-        if log.buried {
-            return;
-        }
-        match self.detector() {
-            Detector::Perfect => out.broadcast(&self.others(), &Msg::Down),
-            Detector::TimeOut | Detector::Absent => {}
-        }
-        // Last, so that another crash cannot suppress the notices.
-        out.save(Log { buried: true, ..log });
-    }
-}
-
-impl Actor for ThreePhaseActor {
-    type Msg = Msg;
-    type Timer = Overdue;
-    type State = State;
-    type Storage = Log;
-    type Random = Pick;
-
-    fn on_start(&self, _: Id, log: &Option<Log>, out: &mut Out<Self>) -> State {
-        match (self, log) {
-            (Self::Coordinator(me), None) => State::Coordinator(me.start(out)),
-            (Self::Participant(me), None) => State::Participant(me.start(out)),
-            (Self::Coordinator(_) | Self::Participant(_), Some(log)) => {
-                self.bury(*log, out);
-                match self {
-                    Self::Participant(me) if me.breaks(Deviation::Rejoin) => {
-                        State::Participant(me.resume(log.phase, out))
-                    }
-                    Self::Coordinator(_) | Self::Participant(_) => State::Buried,
-                }
-            }
-        }
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        match (self, state.to_mut()) {
-            (_, State::Buried) => {}
-            (Self::Coordinator(me), State::Coordinator(state)) => me.on_msg(state, src, msg, out),
-            (Self::Participant(me), State::Participant(state)) => me.on_msg(state, src, msg, out),
-            (Self::Coordinator(_), State::Participant(_)) | (Self::Participant(_), State::Coordinator(_)) => {
-                unreachable!("{ROLE_KEPT}")
-            }
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, overdue: &Overdue, out: &mut Out<Self>) {
-        match (self, state.to_mut()) {
-            (Self::Coordinator(me), State::Coordinator(state)) => me.on_timeout(state, *overdue, out),
-            (Self::Participant(me), State::Participant(state)) => me.on_timeout(state, *overdue, out),
-            (Self::Coordinator(_) | Self::Participant(_), _) => unreachable!("{ROLE_KEPT}"),
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<'_, State>, pick: &Pick, out: &mut Out<Self>) {
-        match (self, state.to_mut(), *pick) {
-            (Self::Coordinator(me), State::Coordinator(state), Pick::SendTo(to)) => me.send_next(state, to, out),
-            (Self::Participant(me), State::Participant(state), Pick::SendTo(to)) => me.send_next(state, to, out),
-            (Self::Participant(me), State::Participant(state), Pick::Vote(vote)) => me.vote(state, vote, out),
-            (Self::Coordinator(_) | Self::Participant(_), _, _) => unreachable!("{ROLE_KEPT}"),
-        }
-    }
-}
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<ThreePhase>;

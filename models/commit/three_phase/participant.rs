@@ -2,34 +2,28 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Gather};
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
 
-use super::{Detector, Deviation, Log, Msg, NEXT, Overdue, Phase, Pick, Sizes, ThreePhaseActor, watch};
+use super::{Choice, Cx, Detector, Deviation, Log, Msg, NEXT, Overdue, Phase, Role, announce_crash, watch};
 use crate::commit::decision::{Outcome, Vote};
 
 /// The name of the choice between Yes and No.
 const WORK: &str = "work";
 
 /// A participant of one transaction.
-#[derive(Clone, Debug)]
-pub struct Participant {
-    /// Its id.
-    pub me: Id,
-    /// The coordinator.
-    pub coordinator: Id,
-    /// The other participants.
-    pub peers: BTreeSet<Id>,
-    /// How it multicasts, and how it learns of crashes.
-    pub sizes: Sizes,
-    /// The active deviations.
-    pub deviations: Deviations<Deviation>,
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum Participant {
+    /// It has crashed, and that is noticed.
+    Buried,
+    /// It takes part.
+    #[serde(untagged)]
+    Live(LiveParticipant),
 }
 
-/// A participant's state.
+/// The state of a participant that has not crashed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct ParticipantState {
+pub struct LiveParticipant {
     /// Its phase. Invariant: its log says the same.
     pub phase: Phase,
     /// The nodes that it considers crashed. It ignores their messages.
@@ -64,157 +58,159 @@ pub enum Duty {
     },
 }
 
-impl Participant {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Participant {
+    /// It starts by logging that it has not voted. After a crash it takes no part.
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            None => cx.save(Log::of(Phase::Working)),
+            Some(log) if cx.has(Deviation::Rejoin) => announce_crash(*log, cx),
+            Some(log) => return announce_crash(*log, cx),
+        }
+
+        let phase = cx.saved().map_or(Phase::Working, |log| log.phase);
+        let mut me = LiveParticipant { phase, dead: BTreeSet::new(), duty: None };
+        me.proceed(cx);
+        *self = Self::Live(me);
     }
 
-    /// All other nodes.
-    pub(super) fn others(&self) -> BTreeSet<Id> {
-        self.peers.iter().copied().chain([self.coordinator]).gather()
-    }
-
-    /// Starts by logging that it has not voted.
-    pub(super) fn start(&self, out: &mut Out<ThreePhaseActor>) -> ParticipantState {
-        out.save(Log::of(Phase::Working));
-        self.resume(Phase::Working, out)
-    }
-
-    /// Takes part from `phase` on, and knows of no crash.
-    pub(super) fn resume(&self, phase: Phase, out: &mut Out<ThreePhaseActor>) -> ParticipantState {
-        let mut state = ParticipantState { phase, dead: BTreeSet::new(), duty: None };
-        self.proceed(&mut state, out);
-        state
-    }
-
-    pub(super) fn on_msg(&self, state: &mut ParticipantState, src: Id, msg: Msg, out: &mut Out<ThreePhaseActor>) {
-        if state.dead.contains(&src) && !self.breaks(Deviation::ListenToTheDead) {
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        if me.dead.contains(&cx.sender()) && !cx.has(Deviation::ListenToTheDead) {
             return;
         }
         match msg {
-            Msg::CanCommit => can_commit(state, out),
-            Msg::PreCommit => pre_commit(state, src, out),
-            Msg::Commit => self.learn(state, Outcome::Commit, out),
-            Msg::Abort => self.learn(state, Outcome::Abort, out),
-            Msg::StateReq => self.report(state, src, out),
-            Msg::StateIs(phase) => note_state(state, src, phase),
-            Msg::Ack => note_ack(state, src),
-            Msg::Down => self.bury(state, src, out),
-            Msg::Gone(who) => self.bury(state, who, out),
+            Msg::CanCommit => me.can_commit(cx),
+            Msg::PreCommit => me.pre_commit(cx),
+            Msg::Commit => me.learn(Outcome::Commit, cx),
+            Msg::Abort => me.learn(Outcome::Abort, cx),
+            Msg::StateReq => me.report(cx),
+            Msg::StateIs(phase) => me.note_state(phase, cx),
+            Msg::Ack => me.note_ack(cx),
+            Msg::Down => me.bury(cx.sender(), cx),
+            Msg::Gone(who) => me.bury(who, cx),
             Msg::Yes | Msg::No => {}
         }
-        self.proceed(state, out);
+        me.proceed(cx);
     }
 
-    pub(super) fn on_timeout(&self, state: &mut ParticipantState, overdue: Overdue, out: &mut Out<ThreePhaseActor>) {
-        let Overdue(who) = overdue;
-        if self.sizes.detector == Detector::TimeOut {
-            out.broadcast(&self.peers, &Msg::Gone(who));
+    fn on_timer(&mut self, Overdue(who): Overdue, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        if cx.params.detector == Detector::TimeOut {
+            cx.broadcast(cx.peers(), Msg::Gone(who));
         }
-        self.bury(state, who, out);
-        self.proceed(state, out);
+        me.bury(who, cx);
+        me.proceed(cx);
+    }
+
+    fn on_choice(&mut self, choice: Choice, cx: &mut Cx) {
+        let Self::Live(me) = self else { return };
+        match choice {
+            Choice::SendTo(to) => me.send_next(to, cx),
+            Choice::Vote(vote) => me.vote(vote, cx),
+        }
+    }
+}
+
+impl LiveParticipant {
+    /// Asked to vote, it does its work.
+    fn can_commit(&self, cx: &mut Cx) {
+        if self.phase == Phase::Working {
+            cx.choose_for(WORK, [Choice::Vote(Vote::Yes), Choice::Vote(Vote::No)]);
+        }
+    }
+
+    /// Handles PreCommit: all have voted Yes, so the participant becomes committable ([BHG] 7.5, step 4).
+    fn pre_commit(&mut self, cx: &mut Cx) {
+        if self.phase == Phase::Uncertain {
+            self.enter(Phase::Committable, cx);
+        }
+        if self.phase == Phase::Committable {
+            cx.reply(Msg::Ack);
+        }
+    }
+
+    /// A state that a backup has asked for.
+    fn note_state(&mut self, phase: Phase, cx: &mut Cx) {
+        if let Some(Duty::Asking { unanswered, answers, .. }) = &mut self.duty {
+            unanswered.remove(&cx.sender());
+            answers.insert(cx.sender(), phase);
+        }
+    }
+
+    /// The acknowledgement of a PreCommit of a backup.
+    fn note_ack(&mut self, cx: &mut Cx) {
+        if let Some(Duty::Moving { unacked, .. }) = &mut self.duty {
+            unacked.remove(&cx.sender());
+        }
     }
 
     /// The vote is in the log before it is sent ([BHG] 7.5, step 2).
-    pub(super) fn vote(&self, state: &mut ParticipantState, vote: Vote, out: &mut Out<ThreePhaseActor>) {
+    fn vote(&mut self, vote: Vote, cx: &mut Cx) {
         match vote {
             Vote::Yes => {
-                state.enter(Phase::Uncertain, out);
-                out.send(self.coordinator, Msg::Yes);
+                self.enter(Phase::Uncertain, cx);
+                cx.send(cx.coordinator, Msg::Yes);
             }
             Vote::No => {
-                state.enter(Phase::Decided(Outcome::Abort), out);
-                out.send(self.coordinator, Msg::No);
+                self.enter(Phase::Decided(Outcome::Abort), cx);
+                cx.send(cx.coordinator, Msg::No);
             }
         }
-        self.proceed(state, out);
+        self.proceed(cx);
     }
 
     /// Handles an outcome from the coordinator or a backup ([BHG] 7.5, step 6).
-    fn learn(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<ThreePhaseActor>) {
-        let decided = matches!(state.phase, Phase::Decided(_));
-        if !decided || self.breaks(Deviation::ObeyAgain) {
-            self.decide(state, outcome, out);
+    fn learn(&mut self, outcome: Outcome, cx: &mut Cx) {
+        let decided = matches!(self.phase, Phase::Decided(_));
+        if !decided || cx.has(Deviation::ObeyAgain) {
+            self.decide(outcome, cx);
         }
     }
 
-    pub(super) fn decide(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<ThreePhaseActor>) {
-        state.enter(Phase::Decided(outcome), out);
-        out.remove_random(WORK);
-        if state.duty.is_some() {
-            self.tell(state, out);
+    pub(super) fn decide(&mut self, outcome: Outcome, cx: &mut Cx) {
+        self.enter(Phase::Decided(outcome), cx);
+        cx.choose_for(WORK, []);
+        if self.duty.is_some() {
+            self.tell(cx);
         }
     }
 
     /// Handles a crash. If the coordinator has crashed, a participant that has not voted aborts ([BHG] 7.5, timeout
     /// actions). The others wait for a backup.
-    pub(super) fn bury(&self, state: &mut ParticipantState, who: Id, out: &mut Out<ThreePhaseActor>) {
-        state.dead.insert(who);
-        if who == self.coordinator {
-            if state.phase == Phase::Working || self.breaks(Deviation::AbortOnCrash) {
-                self.decide(state, Outcome::Abort, out);
-            } else if self.breaks(Deviation::SimpleTimeouts) {
-                let outcome = if state.phase == Phase::Uncertain { Outcome::Abort } else { Outcome::Commit };
-                self.decide(state, state.phase.outcome().unwrap_or(outcome), out);
+    pub(super) fn bury(&mut self, who: Id, cx: &mut Cx) {
+        self.dead.insert(who);
+        if who == cx.coordinator {
+            if self.phase == Phase::Working || cx.has(Deviation::AbortOnCrash) {
+                self.decide(Outcome::Abort, cx);
+            } else if cx.has(Deviation::SimpleTimeouts) {
+                let outcome = if self.phase == Phase::Uncertain { Outcome::Abort } else { Outcome::Commit };
+                self.decide(self.phase.outcome().unwrap_or(outcome), cx);
             }
         }
-        self.strike(state, who);
+        self.strike(who, cx);
     }
 
     /// Runs after each event: advances the termination protocol, sets the timers and offers the next send.
-    fn proceed(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
-        self.terminate(state, out);
-        watch(&self.sizes, &self.others(), self.awaited(state), out);
-        let unsent = state.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
-        out.choose_random(NEXT, unsent.into_iter().map(Pick::SendTo).collect());
+    fn proceed(&mut self, cx: &mut Cx) {
+        self.terminate(cx);
+        let (why, awaited) = self.awaited(cx);
+        watch(why, &awaited, cx);
+        let unsent = self.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
+        cx.choose_for(NEXT, unsent.into_iter().map(Choice::SendTo));
     }
 
     /// The next send of a multicast.
-    pub(super) fn send_next(&self, state: &mut ParticipantState, to: Id, out: &mut Out<ThreePhaseActor>) {
-        if let Some((unsent, msg)) = state.sending() {
+    fn send_next(&mut self, to: Id, cx: &mut Cx) {
+        if let Some((unsent, msg)) = self.sending() {
             unsent.remove(&to);
-            out.send(to, msg);
+            cx.send(to, msg);
         }
-        self.proceed(state, out);
+        self.proceed(cx);
     }
-}
 
-impl ParticipantState {
     /// Logs the phase before any message reports it.
-    pub(super) fn enter(&mut self, phase: Phase, out: &mut Out<ThreePhaseActor>) {
+    pub(super) fn enter(&mut self, phase: Phase, cx: &mut Cx) {
         self.phase = phase;
-        out.save(Log::of(phase));
-    }
-}
-
-/// Asked to vote, it does its work.
-fn can_commit(state: &ParticipantState, out: &mut Out<ThreePhaseActor>) {
-    if state.phase == Phase::Working {
-        out.choose_random(WORK, vec![Pick::Vote(Vote::Yes), Pick::Vote(Vote::No)]);
-    }
-}
-
-/// Handles PreCommit: all have voted Yes, so the participant becomes committable ([BHG] 7.5, step 4).
-fn pre_commit(state: &mut ParticipantState, src: Id, out: &mut Out<ThreePhaseActor>) {
-    if state.phase == Phase::Uncertain {
-        state.enter(Phase::Committable, out);
-    }
-    if state.phase == Phase::Committable {
-        out.send(src, Msg::Ack);
-    }
-}
-
-/// A state that a backup has asked for.
-fn note_state(state: &mut ParticipantState, src: Id, phase: Phase) {
-    if let Some(Duty::Asking { unanswered, answers, .. }) = &mut state.duty {
-        unanswered.remove(&src);
-        answers.insert(src, phase);
-    }
-}
-
-/// The acknowledgement of a PreCommit of a backup.
-fn note_ack(state: &mut ParticipantState, src: Id) {
-    if let Some(Duty::Moving { unacked, .. }) = &mut state.duty {
-        unacked.remove(&src);
+        cx.save(Log::of(phase));
     }
 }

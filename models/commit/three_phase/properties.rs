@@ -7,7 +7,9 @@ use quorate::model::{Cause, Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
-use super::{Log, Msg, Phase, Pick, State, ThreePhase, ThreePhaseActor};
+use super::coordinator::Coordinator;
+use super::participant::Participant;
+use super::{Choice, Log, Member, Msg, Phase, State, ThreePhase};
 use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{self, Excuse};
 use crate::commit::properties::{self, Deciding, Judged};
@@ -67,9 +69,9 @@ impl Judged for ThreePhase {
 
 /// Pushes the facts of a step: votes and reasons first, since what is decided in the same step may rest on
 /// them.
-pub(super) fn observe(step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
+pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     // A crash may come between the vote and its message.
-    if matches!(step.cause, Cause::Choose(Pick::Vote(Vote::No))) && step.sent.iter().all(|it| it.msg != Msg::No) {
+    if matches!(step.cause, Cause::Choose(Choice::Vote(Vote::No))) && step.sent.iter().all(|it| it.msg != Msg::No) {
         facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::No)));
     }
     for envelope in step.sent {
@@ -91,13 +93,15 @@ pub(super) fn observe(step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>)
         }
     }
     match (&step.cause, step.before) {
-        (Cause::Crash, Some(State::Participant(state))) => {
+        (Cause::Crash, Some(State::Participant(Participant::Live(state)))) => {
             facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::Crash)));
             if state.duty.is_some() && state.phase.outcome().is_none() {
                 facts.push(Fact::BackupLost);
             }
         }
-        (Cause::Crash, Some(State::Coordinator(_))) => facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::Crash))),
+        (Cause::Crash, Some(State::Coordinator(Coordinator::Live(_)))) => {
+            facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::Crash)));
+        }
         (Cause::Timeout(_), _) => facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::Overdue))),
         (Cause::Crash | Cause::Start | Cause::Restart | Cause::Deliver { .. } | Cause::Choose(_), _) => {}
     }
@@ -133,8 +137,9 @@ struct Reading {
     phase: Phase,
 }
 
-fn read(_: &ThreePhase, node: &Node<'_, ThreePhaseActor>) -> Reading {
-    let live = matches!(node.state, Some(State::Coordinator(_) | State::Participant(_)));
+fn read(_: &ThreePhase, node: &Node<'_, Member>) -> Reading {
+    let live =
+        matches!(node.state, Some(State::Coordinator(Coordinator::Live(_)) | State::Participant(Participant::Live(_))));
     Reading { live, phase: node.storage.map_or(Phase::Working, |log| log.phase) }
 }
 

@@ -13,13 +13,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::Id;
 use quorate::model::Gather;
-use quorate::{Id, Out};
 
-use super::{Awaited, Deviation, Duty, Msg, Participant, ParticipantState, Phase, ThreePhaseActor};
+use super::participant::{Duty, LiveParticipant};
+use super::{Awaited, Cx, Deviation, Msg, Phase};
 use crate::commit::decision::{Multicast, Outcome};
 
-impl ParticipantState {
+impl LiveParticipant {
     /// The remaining receivers and the message of the current multicast.
     pub(super) fn sending(&mut self) -> Option<(&mut BTreeSet<Id>, Msg)> {
         match (self.duty.as_mut()?, self.phase) {
@@ -29,96 +30,100 @@ impl ParticipantState {
             (Duty::Telling { .. }, Phase::Working | Phase::Uncertain | Phase::Committable) => None,
         }
     }
-}
 
-impl Participant {
+    /// The other participants that it considers up.
+    fn live_peers(&self, cx: &Cx) -> BTreeSet<Id> {
+        cx.peers().into_iter().filter(|peer| !self.dead.contains(peer)).gather()
+    }
+
     /// Whether the coordinator and all earlier backups have crashed.
-    fn is_next(&self, state: &ParticipantState) -> bool {
-        let earlier: BTreeSet<Id> = self.peers.iter().copied().filter(|peer| *peer < self.me).gather();
-        state.dead.contains(&self.coordinator)
-            && earlier.is_subset(&state.dead)
-            && (earlier.is_empty() || !self.breaks(Deviation::OneBackup))
+    fn is_next(&self, cx: &Cx) -> bool {
+        let earlier: BTreeSet<Id> = cx.peers().into_iter().filter(|peer| *peer < cx.id()).gather();
+        self.dead.contains(&cx.coordinator)
+            && earlier.is_subset(&self.dead)
+            && (earlier.is_empty() || !cx.has(Deviation::OneBackup))
     }
 
     /// The next step of the termination protocol, where it need not wait.
-    pub(super) fn terminate(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
-        if state.duty.is_none() && self.is_next(state) {
-            self.take_over(state, out);
+    pub(super) fn terminate(&mut self, cx: &mut Cx) {
+        if self.duty.is_none() && self.is_next(cx) {
+            self.take_over(cx);
         }
-        if let Some(Duty::Asking { unanswered, answers, .. }) = &state.duty
+        if let Some(Duty::Asking { unanswered, answers, .. }) = &self.duty
             && unanswered.is_empty()
         {
-            self.conclude(state, &answers.clone(), out);
+            self.conclude(&answers.clone(), cx);
         }
-        if let Some(Duty::Moving { unacked, .. }) = &state.duty
+        if let Some(Duty::Moving { unacked, .. }) = &self.duty
             && unacked.is_empty()
         {
-            self.decide(state, Outcome::Commit, out);
+            self.decide(Outcome::Commit, cx);
         }
     }
 
     /// The participant becomes the backup. If it has decided it need not ask.
-    fn take_over(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
-        match state.phase {
-            Phase::Decided(_) if self.breaks(Deviation::DecidedStaySilent) => {}
-            Phase::Decided(_) => self.tell(state, out),
+    fn take_over(&mut self, cx: &mut Cx) {
+        match self.phase {
+            Phase::Decided(_) if cx.has(Deviation::DecidedStaySilent) => {}
+            Phase::Decided(_) => self.tell(cx),
             Phase::Working | Phase::Uncertain | Phase::Committable => {
-                let up = &self.peers - &state.dead;
+                let up = self.live_peers(cx);
                 let duty = Duty::Asking { unsent: up.clone(), unanswered: up, answers: BTreeMap::new() };
-                self.begin(state, duty, out);
+                self.begin(duty, cx);
             }
         }
     }
 
     /// Applies the termination rule once all live participants have answered.
-    fn conclude(&self, state: &mut ParticipantState, answers: &BTreeMap<Id, Phase>, out: &mut Out<ThreePhaseActor>) {
-        let all_uncertain = state.phase == Phase::Uncertain && answers.values().all(|phase| *phase == Phase::Uncertain);
+    fn conclude(&mut self, answers: &BTreeMap<Id, Phase>, cx: &mut Cx) {
+        let all_uncertain = self.phase == Phase::Uncertain && answers.values().all(|phase| *phase == Phase::Uncertain);
         let outcome = answers.values().find_map(|phase| phase.outcome());
         if let Some(outcome) = outcome {
-            self.decide(state, outcome, out);
-        } else if all_uncertain || self.breaks(Deviation::AbortCommittable) {
-            self.decide(state, Outcome::Abort, out);
-        } else if self.breaks(Deviation::SkipPreCommit) {
-            self.decide(state, Outcome::Commit, out);
+            self.decide(outcome, cx);
+        } else if all_uncertain || cx.has(Deviation::AbortCommittable) {
+            self.decide(Outcome::Abort, cx);
+        } else if cx.has(Deviation::SkipPreCommit) {
+            self.decide(Outcome::Commit, cx);
         } else {
-            state.enter(Phase::Committable, out);
+            self.enter(Phase::Committable, cx);
             let uncertain = answers.iter().filter(|(_, phase)| **phase == Phase::Uncertain).map(|(id, _)| *id);
-            let unsent: BTreeSet<Id> = uncertain.filter(|id| !state.dead.contains(id)).gather();
-            self.begin(state, Duty::Moving { unacked: unsent.clone(), unsent }, out);
+            let unsent: BTreeSet<Id> = uncertain.filter(|id| !self.dead.contains(id)).gather();
+            self.begin(Duty::Moving { unacked: unsent.clone(), unsent }, cx);
         }
     }
 
     /// The backup sends the outcome to all live participants, since any of them may lack it.
-    pub(super) fn tell(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
-        let unsent = &self.peers - &state.dead;
-        self.begin(state, Duty::Telling { unsent }, out);
+    pub(super) fn tell(&mut self, cx: &mut Cx) {
+        let unsent = self.live_peers(cx);
+        self.begin(Duty::Telling { unsent }, cx);
     }
 
     /// Starts to send the message of `duty` to all in its `unsent`.
-    fn begin(&self, state: &mut ParticipantState, duty: Duty, out: &mut Out<ThreePhaseActor>) {
-        state.duty = Some(duty);
-        if let (Multicast::AtOnce, Some((unsent, msg))) = (self.sizes.multicast, state.sending()) {
-            out.broadcast(&*unsent, &msg);
+    fn begin(&mut self, duty: Duty, cx: &mut Cx) {
+        self.duty = Some(duty);
+        if let (Multicast::AtOnce, Some((unsent, msg))) = (cx.params.multicast, self.sending()) {
+            cx.broadcast(unsent.iter(), msg);
             unsent.clear();
         }
     }
 
     /// Answers a backup. All earlier coordinators must have crashed, and are ignored from now on: their messages may
     /// still be in flight, and would contradict this answer.
-    pub(super) fn report(&self, state: &mut ParticipantState, src: Id, out: &mut Out<ThreePhaseActor>) {
-        let earlier = self.peers.iter().copied().filter(|peer| *peer < src);
-        for gone in std::iter::once(self.coordinator).chain(earlier) {
-            self.bury(state, gone, out);
+    pub(super) fn report(&mut self, cx: &mut Cx) {
+        let backup = cx.sender();
+        let earlier = cx.peers().into_iter().filter(|peer| *peer < backup);
+        for gone in std::iter::once(cx.coordinator).chain(earlier) {
+            self.bury(gone, cx);
         }
-        out.send(src, Msg::StateIs(state.phase));
+        cx.reply(Msg::StateIs(self.phase));
     }
 
     /// A backup stops waiting for a crashed participant.
-    pub(super) fn strike(&self, state: &mut ParticipantState, gone: Id) {
-        if self.breaks(Deviation::WaitForTheDead) {
+    pub(super) fn strike(&mut self, gone: Id, cx: &Cx) {
+        if cx.has(Deviation::WaitForTheDead) {
             return;
         }
-        match &mut state.duty {
+        match &mut self.duty {
             Some(Duty::Asking { unsent, unanswered: missing, .. } | Duty::Moving { unsent, unacked: missing }) => {
                 unsent.remove(&gone);
                 missing.remove(&gone);
@@ -131,9 +136,9 @@ impl Participant {
     }
 
     /// The nodes that it waits for: a backup for missing replies, any other participant for the leader.
-    pub(super) fn awaited(&self, state: &ParticipantState) -> (Awaited, BTreeSet<Id>) {
-        let why = if state.duty.is_some() { Awaited::Answers } else { Awaited::Leader };
-        let whom = match (&state.duty, state.phase) {
+    pub(super) fn awaited(&self, cx: &Cx) -> (Awaited, BTreeSet<Id>) {
+        let why = if self.duty.is_some() { Awaited::Answers } else { Awaited::Leader };
+        let whom = match (&self.duty, self.phase) {
             (Some(Duty::Asking { unsent, unanswered: missing, .. } | Duty::Moving { unsent, unacked: missing }), _) => {
                 if unsent.is_empty() {
                     missing.clone()
@@ -143,9 +148,9 @@ impl Participant {
             }
             (Some(Duty::Telling { .. }), _) | (None, Phase::Decided(_)) => BTreeSet::new(),
             (None, Phase::Working | Phase::Uncertain | Phase::Committable) => {
-                let earlier = self.peers.iter().copied().filter(|peer| *peer < self.me);
-                let leaders = std::iter::once(self.coordinator).chain(earlier);
-                leaders.filter(|id| !state.dead.contains(id)).take(1).gather()
+                let earlier = cx.peers().into_iter().filter(|peer| *peer < cx.id());
+                let leaders = std::iter::once(cx.coordinator).chain(earlier);
+                leaders.filter(|id| !self.dead.contains(id)).take(1).gather()
             }
         };
         (why, whom)
