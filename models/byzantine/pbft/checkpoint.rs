@@ -1,79 +1,77 @@
 //! Checkpoints, section 4.3. If enabled, there is one after each request.
 
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::Deviation;
-use super::message::{Msg, Request, Seq};
-use super::replica::{Commands, Replica, ReplicaState};
+use super::{Cx, Deviation, Msg, Replica, Request, Seq};
 
 impl Replica {
     /// A replica that reaches a checkpoint announces its state.
-    pub(super) fn take_checkpoint(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        if self.params.checkpoints {
-            self.say(me, Msg::Checkpoint(me.executed.clone()), out);
-            self.checkpoint(me, self.id, me.executed.clone(), out);
-            if self.breaks(Deviation::DiscardEarly) {
-                me.certificates.retain(|certificate| certificate.seq > me.executed.len());
+    pub(super) fn take_checkpoint(&mut self, cx: &mut Cx) {
+        if cx.params.checkpoints {
+            self.say(Msg::Checkpoint(self.executed.clone()), cx);
+            self.checkpoint(cx.id(), self.executed.clone(), cx);
+            if cx.has(Deviation::DiscardEarly) {
+                self.certificates.retain(|certificate| certificate.seq > self.executed.len());
             }
         }
     }
 
     /// It collects the checkpoints of others that are later than its stable one.
-    pub(super) fn checkpoint(&self, me: &mut ReplicaState, src: Id, state: Vec<Request>, out: &mut Out<Commands>) {
+    pub(super) fn checkpoint(&mut self, src: Id, state: Vec<Request>, cx: &mut Cx) {
         let seq = state.len();
-        if seq > me.stable {
-            me.checkpoints.insert((state, src));
-            self.stable(me, seq, 0, out);
+        if seq > self.stable {
+            self.checkpoints.insert((state, src));
+            self.stable(seq, 0, cx);
         }
     }
 
     /// 2f + 1 replicas have the same state there: the checkpoint is stable, and the water marks move.
-    pub(super) fn stable(&self, me: &mut ReplicaState, seq: Seq, lies: usize, out: &mut Out<Commands>) {
-        let mut needed = self.params.quorum();
-        if self.breaks(Deviation::CheckpointSmall) {
-            needed = self.params.tolerated + 1;
+    pub(super) fn stable(&mut self, seq: Seq, lies: usize, cx: &mut Cx) {
+        let mut needed = cx.params.quorum();
+        if cx.has(Deviation::CheckpointSmall) {
+            needed = cx.params.tolerated + 1;
         }
-        let told = me.checkpoints.iter().map(|(state, _)| state).filter(|state| state.len() == seq);
-        let count = |state: &Vec<Request>| me.checkpoints.iter().filter(|(other, _)| other == state).count() + lies;
+        let told = self.checkpoints.iter().map(|(state, _)| state).filter(|state| state.len() == seq);
+        let count = |state: &Vec<Request>| self.checkpoints.iter().filter(|(other, _)| other == state).count() + lies;
         if let Some(state) = told.into_iter().find(|state| count(state) >= needed).cloned() {
-            self.advance(me, &state, out);
-            self.show_proof(me, state, out);
+            self.advance(&state, cx);
+            self.show_proof(state, cx);
         }
     }
 
     /// The water marks move, and the primary can assign more sequence numbers.
-    pub(super) fn advance(&self, me: &mut ReplicaState, state: &[Request], out: &mut Out<Commands>) {
-        self.settle(me, state, out);
-        if self.hears(me, me.view) {
-            self.propose(me, out);
+    pub(super) fn advance(&mut self, state: &[Request], cx: &mut Cx) {
+        self.settle(state, cx);
+        if self.hears(self.view, cx) {
+            self.propose(cx);
         }
     }
 
     /// Forwards the proof of a stable checkpoint where other replicas may wait for their water marks to move: the liars
     /// may have sent their checkpoints to this replica alone.
-    fn show_proof(&self, me: &mut ReplicaState, state: Vec<Request>, out: &mut Out<Commands>) {
-        if self.params.window < self.params.numbers && !self.breaks(Deviation::KeepProof) {
-            self.say(me, Msg::Stable(state), out);
+    fn show_proof(&mut self, state: Vec<Request>, cx: &mut Cx) {
+        if cx.params.window < cx.params.numbers && !cx.has(Deviation::KeepProof) {
+            self.say(Msg::Stable(state), cx);
         }
     }
 
     /// Section 4.3: the log before a stable checkpoint is discarded. A replica that is behind fetches the state from
     /// one of those that certified it (end of section 4.4).
-    pub(super) fn settle(&self, me: &mut ReplicaState, state: &[Request], out: &mut Out<Commands>) {
+    pub(super) fn settle(&mut self, state: &[Request], cx: &mut Cx) {
         let seq = state.len();
-        if seq <= me.stable {
+        if seq <= self.stable {
             return;
         }
-        if me.executed.len() < seq {
-            me.executed = state.to_vec();
+        if self.executed.len() < seq {
+            self.executed = state.to_vec();
         }
-        me.stable = seq;
-        let kept = if self.breaks(Deviation::KeepLog) { 0 } else { seq };
-        me.slots.retain(|slot, _| *slot > kept);
-        me.certificates.retain(|certificate| certificate.seq > kept);
-        me.prepares.retain(|(prepare, _)| prepare.seq > seq);
-        me.commits.retain(|(commit, _)| commit.seq > seq);
-        me.checkpoints.retain(|(state, _)| state.len() > seq);
-        self.execute(me, out);
+        self.stable = seq;
+        let kept = if cx.has(Deviation::KeepLog) { 0 } else { seq };
+        self.slots.retain(|slot, _| *slot > kept);
+        self.certificates.retain(|certificate| certificate.seq > kept);
+        self.prepares.retain(|(prepare, _)| prepare.seq > seq);
+        self.commits.retain(|(commit, _)| commit.seq > seq);
+        self.checkpoints.retain(|(state, _)| state.len() > seq);
+        self.execute(cx);
     }
 }

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use quorate::Id;
 use quorate::model::Gather;
 
-use super::Params;
-use super::message::{Certificate, Lie, Request};
+use super::{Certificate, Lie, Params, Request};
 
 /// The lies that `liars` may send to a replica. It rejects those that are invalid in its current state.
 pub(super) fn to_replica(params: &Params, liars: &BTreeSet<Id>) -> Vec<Lie> {

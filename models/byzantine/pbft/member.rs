@@ -1,62 +1,60 @@
-//! Replicas, liars and clients as one actor.
+//! Correct replicas and liars as one role.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::client::{Client, ClientState};
-use super::replica::{Commands, Replica, ReplicaState};
+use super::{Choice, Client, Cx, Msg, Replica, Role, State, Timer};
 
-/// A replica that lies, which does nothing by itself.
-#[derive(Clone, Debug)]
-pub struct Liar;
-
-impl Role for Liar {
-    type Commands = Commands;
-    type State = ();
-
-    fn on_start(&self, _: Id, _: Option<&ReplicaState>, _: &mut Out<Commands>) {}
+/// A member of the group of replicas.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[serde(untagged)]
+#[allow(clippy::large_enum_variant, reason = "most are correct")]
+pub enum Participant {
+    /// It follows the protocol.
+    Correct(Replica),
+    /// It lies. It takes no steps: its messages are choices of their receivers.
+    Liar,
 }
 
-quorate::roles! {
-    /// A member of the cluster.
-    #[derive(Clone, Debug)]
-    pub enum Member {
-        /// It follows the protocol.
-        Correct(Replica),
-        /// It lies. Its messages are modelled as random choices of their receivers.
-        Liar(Liar),
-        /// It has made a request, and waits for the answer.
-        Client(Client),
+impl Role for Participant {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_start(cx);
+        }
     }
 
-    /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[serde(untagged)]
-    pub enum State {
-        /// The state of a correct replica.
-        Correct(ReplicaState),
-        /// A liar has no state.
-        Liar,
-        /// The state of a client.
-        Client(ClientState),
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_msg(msg, cx);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_timer(timer, cx);
+        }
+    }
+
+    fn on_choice(&mut self, lie: Choice, cx: &mut Cx) {
+        if let Self::Correct(me) = self {
+            me.on_choice(lie, cx);
+        }
     }
 }
 
 impl State {
     /// The state of a correct replica.
-    pub fn correct(&self) -> Option<&ReplicaState> {
+    pub fn correct(&self) -> Option<&Replica> {
         match self {
-            Self::Correct(me) => Some(me),
-            Self::Liar | Self::Client(_) => None,
+            Self::Participant(Participant::Correct(me)) => Some(me),
+            Self::Participant(Participant::Liar) | Self::Client(_) => None,
         }
     }
 
     /// The state of a client.
-    pub fn client(&self) -> Option<&ClientState> {
+    pub fn client(&self) -> Option<&Client> {
         match self {
             Self::Client(me) => Some(me),
-            Self::Liar | Self::Correct(_) => None,
+            Self::Participant(_) => None,
         }
     }
 }

@@ -1,5 +1,12 @@
 //! Practical Byzantine Fault Tolerance: replicas execute the same requests in the same order although some of them lie.
 //!
+//! How can correct replicas execute the same request under each number, if the primary may propose a different one to
+//! each?
+//!
+//! Of four replicas, the primary lies: it proposes one request to two backups, and another to the third. A request is
+//! prepared with the prepares of two backups, so only the first can be. A replica executes it when three have sent
+//! their commits. Any three view changes then include its certificate, so the next view proposes it again.
+//!
 //! **Source.** Miguel Castro and Barbara Liskov, [*Practical Byzantine Fault Tolerance*] (OSDI 1999), section 4: 4.1
 //! (the client), 4.2 (normal-case operation), 4.3 (garbage collection), 4.4 (view changes), 4.5 (correctness).
 //!
@@ -60,7 +67,7 @@
 //! | `view_change` | section 4.4 |
 //! | `lies` | what liars can say |
 //! | `client` | a client |
-//! | `member` | replicas and clients as one actor |
+//! | `member` | correct replicas and liars as one role |
 //! | `stale` | messages that will never change anything |
 //! | `properties` | the properties |
 //! | `witnesses` | the situations that checks must reach |
@@ -79,16 +86,12 @@ mod stale;
 mod view_change;
 mod witnesses;
 
-use std::collections::BTreeSet;
-
-use quorate::Id;
 use quorate::model::{Environment, Gather, Hints, Node};
 use quorate::stateright::actor::Envelope;
 
-pub use client::{Client, ClientState};
-pub use member::{Liar, Member, State};
-pub use message::{Certificate, Lie, Msg, Proof, Request, Seq, Timer, View};
-pub use replica::{Commands, Phase, Replica, ReplicaState, Slot};
+pub use member::Participant;
+pub use message::{Certificate, Lie, Proof, Request, Seq, View};
+pub use replica::{Phase, Replica, Slot};
 
 quorate::protocol! {
     /// Practical Byzantine Fault Tolerance.
@@ -186,8 +189,34 @@ quorate::protocol! {
         "without `checkpoints` the water marks never move: `window` must be at least `numbers`";
     require params.views >= 2 || !params.timed_out, "`timed_out` needs at least 2 views";
 
-    role replica: [Member; params.replicas] = protocol.replica(id);
-    role client: [Member; params.clients] = protocol.client();
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+    /// A lie is a choice of its receiver.
+    type Choice = Lie;
+
+    /// The liars. The model uses them to generate lies; the protocol does not know them.
+    let liars: BTreeSet<Id> = (params.first_liar..).take(params.liars).map(Id::from).gather();
+    /// The liars that send messages. A silent one never completes a count.
+    let active_liars: BTreeSet<Id> = if params.silent { BTreeSet::new() } else { liars.clone() };
+    /// All lies that a replica may receive.
+    let replica_lies: Vec<Lie> = lies::to_replica(&params, &active_liars);
+    /// All lies that a client may receive.
+    let client_lies: Vec<Lie> = lies::to_client(active_liars.len(), params.numbers);
+
+    role replica: [Participant; params.replicas]
+        from if liars.contains(&id) { Participant::Liar } else { Participant::Correct(Replica::default()) };
+    /// A client. It has made a request, and waits for the answer.
+    role client: [Client; params.clients] {
+        /// The answers of correct replicas, until it accepts one.
+        answers: BTreeSet<(usize, Id)>,
+        /// The answer that it accepts: its request was executed as the one with this number.
+        accepted: Option<usize>,
+    }
+    // A replica saves its whole state.
+    storage Replica;
+    asymmetric;
     // A message may arrive late, more than once, or never.
     network Duplicating;
     properties properties::all().into_iter().chain(witnesses::all()).collect();
@@ -224,10 +253,10 @@ quorate::protocol! {
 
     impl {
         fn forgers(&self, _: Id, state: &State, lie: &Lie) -> Vec<Id> {
-            match (state, lie) {
-                (State::Correct(me), Lie::PrePrepare(..)) => vec![Id::from(me.view % self.params.replicas)],
-                (State::Correct(me), Lie::NewView(..)) => vec![Id::from(me.goal() % self.params.replicas)],
-                _ => Vec::from_iter(self.liars()),
+            match (state.correct(), lie) {
+                (Some(me), Lie::PrePrepare(..)) => vec![Id::from(me.view % self.params.replicas)],
+                (Some(me), Lie::NewView(..)) => vec![Id::from(me.goal() % self.params.replicas)],
+                _ => self.liars.iter().copied().collect(),
             }
         }
 
@@ -248,38 +277,13 @@ quorate::protocol! {
     }
 }
 
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Pbft>;
+
 impl Params {
     /// The size of a quorum: 2f + 1 for the paper's 3f + 1 replicas. With more replicas it grows, so that any two
     /// quorums still share f + 1 members, one of which is correct.
     fn quorum(&self) -> usize {
         (2 * self.tolerated + 1).max((self.replicas + self.tolerated) / 2 + 1)
-    }
-}
-
-impl Pbft {
-    fn liars(&self) -> BTreeSet<Id> {
-        (self.params.first_liar..).take(self.params.liars).map(Id::from).gather()
-    }
-
-    fn replica(&self, id: Id) -> Member {
-        let mut liars = self.liars();
-        let params = self.params.clone();
-        if liars.contains(&id) {
-            return Member::Liar(Liar);
-        }
-        if params.silent {
-            // A silent liar never completes a count.
-            liars.clear();
-        }
-        let peers = Id::vec_from(0..params.replicas).into_iter().filter(|peer| *peer != id).collect();
-        let lies = lies::to_replica(&params, &liars);
-        Member::Correct(Replica { id, peers, liars, lies, params, deviations: self.deviations })
-    }
-
-    fn client(&self) -> Member {
-        let Params { tolerated, liars, silent, .. } = self.params;
-        let liars = if silent { 0 } else { liars };
-        let lies = lies::to_client(liars, self.params.numbers);
-        Member::Client(Client { tolerated, liars, lies, deviations: self.deviations })
     }
 }

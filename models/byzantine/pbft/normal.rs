@@ -1,148 +1,146 @@
 //! Normal-case operation, section 4.2.
 
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::Deviation;
-use super::message::{Certificate, Msg, Request, Seq};
-use super::replica::{Commands, Phase, Replica, ReplicaState, Slot};
+use super::{Certificate, Cx, Deviation, Msg, Phase, Replica, Request, Seq, Slot};
 
 impl Replica {
     /// `H`, section 4.3: the low water mark, which is the last stable checkpoint, plus the paper's k.
-    pub(super) fn high_mark(&self, me: &ReplicaState) -> Seq {
-        me.stable + self.params.window
+    pub(super) fn high_mark(&self, cx: &Cx) -> Seq {
+        self.stable + cx.params.window
     }
 
     /// The primary gives each free sequence number between the water marks to a request that has none. It may choose
     /// the order: here successive primaries choose differently.
-    pub(super) fn propose(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        if self.primary_of(me.view) != self.id {
+    pub(super) fn propose(&mut self, cx: &mut Cx) {
+        if cx.primary_of(self.view) != cx.id() {
             return;
         }
-        for seq in me.stable + 1..=self.params.numbers.min(self.high_mark(me)) {
+        for seq in self.stable + 1..=cx.params.numbers.min(self.high_mark(cx)) {
             let is_used = |request: &Request| {
-                me.executed.contains(request) || me.slots.values().any(|slot| slot.request == *request)
+                self.executed.contains(request) || self.slots.values().any(|slot| slot.request == *request)
             };
-            let mut requests = Request::OF_CLIENTS.into_iter().cycle().skip(me.view).take(Request::OF_CLIENTS.len());
-            if !me.slots.contains_key(&seq)
+            let mut requests = Request::OF_CLIENTS.into_iter().cycle().skip(self.view).take(Request::OF_CLIENTS.len());
+            if !self.slots.contains_key(&seq)
                 && let Some(request) = requests.find(|request| !is_used(request))
             {
-                me.slots.insert(seq, Slot { request, phase: Phase::PrePrepared });
-                self.say(me, Msg::PrePrepare(Certificate { seq, view: me.view, request }), out);
+                self.slots.insert(seq, Slot { request, phase: Phase::PrePrepared });
+                self.say(Msg::PrePrepare(Certificate { seq, view: self.view, request }), cx);
             }
         }
     }
 
     /// A backup accepts a pre-prepare of its view's primary if it has accepted no other for the number, the number is
     /// between the water marks, and a client has signed the request.
-    pub(super) fn pre_prepare(&self, me: &mut ReplicaState, src: Id, told: Certificate, out: &mut Out<Commands>) {
-        let is_of_view = self.hears(me, told.view) && src == self.primary_of(told.view);
-        let is_free = !me.slots.contains_key(&told.seq) || self.breaks(Deviation::AcceptTwo);
-        let is_signed = told.request != Request::Forged || self.breaks(Deviation::RequestNotSigned);
-        let is_below = told.seq <= self.high_mark(me) || self.breaks(Deviation::AcceptAbove);
-        if is_of_view && is_free && told.seq > me.stable && is_below && is_signed {
-            self.accept(me, told, out);
+    pub(super) fn pre_prepare(&mut self, src: Id, told: Certificate, cx: &mut Cx) {
+        let is_of_view = self.hears(told.view, cx) && src == cx.primary_of(told.view);
+        let is_free = !self.slots.contains_key(&told.seq) || cx.has(Deviation::AcceptTwo);
+        let is_signed = told.request != Request::Forged || cx.has(Deviation::RequestNotSigned);
+        let is_below = told.seq <= self.high_mark(cx) || cx.has(Deviation::AcceptAbove);
+        if is_of_view && is_free && told.seq > self.stable && is_below && is_signed {
+            self.accept(told, cx);
         }
     }
 
     /// A backup accepts a pre-prepare and multicasts its prepare.
-    pub(super) fn accept(&self, me: &mut ReplicaState, told: Certificate, out: &mut Out<Commands>) {
+    pub(super) fn accept(&mut self, told: Certificate, cx: &mut Cx) {
         let slot = Slot { request: told.request, phase: Phase::PrePrepared };
-        if me.slots.insert(told.seq, slot) != Some(slot) && self.primary_of(told.view) != self.id {
-            me.prepares.insert((told, self.id));
-            self.say(me, Msg::Prepare(told), out);
-            self.prepared(me, told.seq, 0, out);
+        if self.slots.insert(told.seq, slot) != Some(slot) && cx.primary_of(told.view) != cx.id() {
+            self.prepares.insert((told, cx.id()));
+            self.say(Msg::Prepare(told), cx);
+            self.prepared(told.seq, 0, cx);
         }
     }
 
     /// A prepare of a backup counts if this replica has accepted the same request; one that arrives earlier waits. A
     /// prepare of a past view may be evidence for a certificate that another replica presents.
-    pub(super) fn prepare(&self, me: &mut ReplicaState, src: Id, told: Certificate, out: &mut Out<Commands>) {
-        if self.hears(me, told.view) {
-            let slot = me.slots.get(&told.seq).filter(|slot| slot.phase == Phase::PrePrepared);
+    pub(super) fn prepare(&mut self, told: Certificate, cx: &mut Cx) {
+        if self.hears(told.view, cx) {
+            let slot = self.slots.get(&told.seq).filter(|slot| slot.phase == Phase::PrePrepared);
             if let Some(request) = slot.map(|slot| slot.request)
-                && (told.request == request || self.breaks(Deviation::DigestNotChecked))
+                && (told.request == request || cx.has(Deviation::DigestNotChecked))
             {
-                me.prepares.insert((Certificate { request, ..told }, src));
-                self.prepared(me, told.seq, 0, out);
+                self.prepares.insert((Certificate { request, ..told }, cx.sender()));
+                self.prepared(told.seq, 0, cx);
             }
-        } else if self.is_evidence(me, told) {
-            me.prepares.insert((told, src));
+        } else if self.is_evidence(told, cx) {
+            self.prepares.insert((told, cx.sender()));
         }
     }
 
     /// `prepared(m, v, n, i)`: the pre-prepare and 2f prepares of different backups, of which `lies` come from liars.
-    pub(super) fn prepared(&self, me: &mut ReplicaState, seq: Seq, lies: usize, out: &mut Out<Commands>) {
-        let Some(slot) = me.slots.get(&seq).copied().filter(|slot| slot.phase == Phase::PrePrepared) else { return };
-        let told = Certificate { seq, view: me.view, request: slot.request };
-        let count = me.prepares.iter().filter(|(prepare, _)| *prepare == told).count() + lies;
-        let mut needed = self.params.quorum() - 1;
-        if self.breaks(Deviation::PrepareQuorumSmall) {
+    pub(super) fn prepared(&mut self, seq: Seq, lies: usize, cx: &mut Cx) {
+        let Some(slot) = self.slots.get(&seq).copied().filter(|slot| slot.phase == Phase::PrePrepared) else { return };
+        let told = Certificate { seq, view: self.view, request: slot.request };
+        let count = self.prepares.iter().filter(|(prepare, _)| *prepare == told).count() + lies;
+        let mut needed = cx.params.quorum() - 1;
+        if cx.has(Deviation::PrepareQuorumSmall) {
             needed -= 1;
         }
         if count < needed {
             return;
         }
-        me.slots.insert(seq, Slot { phase: Phase::Prepared, ..slot });
-        me.certificates.insert(told);
+        self.slots.insert(seq, Slot { phase: Phase::Prepared, ..slot });
+        self.certificates.insert(told);
         // The certificate replaces the prepares.
-        me.prepares.retain(|(prepare, _)| *prepare != told);
-        self.say(me, Msg::Commit(told), out);
-        self.committed_local(me, seq, 0, out);
+        self.prepares.retain(|(prepare, _)| *prepare != told);
+        self.say(Msg::Commit(told), cx);
+        self.committed_local(seq, 0, cx);
     }
 
     /// A commit counts if this replica has prepared the same request. An earlier one waits.
-    pub(super) fn commit(&self, me: &mut ReplicaState, src: Id, told: Certificate, out: &mut Out<Commands>) {
-        let is_prepared = me.slots.get(&told.seq) == Some(&Slot { request: told.request, phase: Phase::Prepared });
-        if self.hears(me, told.view) && is_prepared {
-            me.commits.insert((told, src));
-            self.committed_local(me, told.seq, 0, out);
+    pub(super) fn commit(&mut self, told: Certificate, cx: &mut Cx) {
+        let is_prepared = self.slots.get(&told.seq) == Some(&Slot { request: told.request, phase: Phase::Prepared });
+        if self.hears(told.view, cx) && is_prepared {
+            self.commits.insert((told, cx.sender()));
+            self.committed_local(told.seq, 0, cx);
         }
     }
 
     /// `committed-local(m, v, n, i)`: prepared, and 2f + 1 commits, its own included.
-    pub(super) fn committed_local(&self, me: &mut ReplicaState, seq: Seq, lies: usize, out: &mut Out<Commands>) {
-        let Some(slot) = me.slots.get(&seq).copied().filter(|slot| slot.phase == Phase::Prepared) else { return };
-        let count = 1 + me.commits.iter().filter(|(commit, _)| commit.seq == seq).count() + lies;
-        let mut needed = self.params.quorum();
-        if self.breaks(Deviation::CommitQuorumSmall) {
+    pub(super) fn committed_local(&mut self, seq: Seq, lies: usize, cx: &mut Cx) {
+        let Some(slot) = self.slots.get(&seq).copied().filter(|slot| slot.phase == Phase::Prepared) else { return };
+        let count = 1 + self.commits.iter().filter(|(commit, _)| commit.seq == seq).count() + lies;
+        let mut needed = cx.params.quorum();
+        if cx.has(Deviation::CommitQuorumSmall) {
             needed -= 1;
         }
-        if self.breaks(Deviation::ExecuteOnPrepared) {
+        if cx.has(Deviation::ExecuteOnPrepared) {
             needed = 1;
         }
         if count < needed {
             return;
         }
-        me.slots.insert(seq, Slot { phase: Phase::Committed, ..slot });
-        me.commits.retain(|(commit, _)| commit.seq != seq);
-        me.committed.entry((seq, slot.request)).or_insert(me.view);
-        self.execute(me, out);
+        self.slots.insert(seq, Slot { phase: Phase::Committed, ..slot });
+        self.commits.retain(|(commit, _)| commit.seq != seq);
+        self.committed.entry((seq, slot.request)).or_insert(self.view);
+        self.execute(cx);
     }
 
     /// Executes committed requests in sequence order, and replies to the clients.
-    pub(super) fn execute(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        for seq in me.executed.len() + 1..=self.params.numbers {
-            let next = me.committed.keys().find(|(committed, _)| *committed == seq).map(|(_, request)| *request);
+    pub(super) fn execute(&mut self, cx: &mut Cx) {
+        for seq in self.executed.len() + 1..=cx.params.numbers {
+            let next = self.committed.keys().find(|(committed, _)| *committed == seq).map(|(_, request)| *request);
             let Some(request) = next else {
-                if self.breaks(Deviation::ExecuteWithGap) {
+                if cx.has(Deviation::ExecuteWithGap) {
                     continue;
                 }
                 return;
             };
             // Section 4.1: a request that was executed is answered again and not executed.
-            let is_again = me.executed.contains(&request) && !self.breaks(Deviation::ExecuteAgain);
-            me.executed.push(if is_again { Request::Null } else { request });
-            self.reply(me, request, out);
-            self.take_checkpoint(me, out);
+            let is_again = self.executed.contains(&request) && !cx.has(Deviation::ExecuteAgain);
+            self.executed.push(if is_again { Request::Null } else { request });
+            self.reply(request, cx);
+            self.take_checkpoint(cx);
         }
     }
 
     /// Sends the position of a request to its client, if that client is modelled.
-    fn reply(&self, me: &ReplicaState, request: Request, out: &mut Out<Commands>) {
+    fn reply(&self, request: Request, cx: &mut Cx) {
         let client = Request::OF_CLIENTS.iter().position(|other| *other == request);
-        let place = me.executed.iter().position(|other| *other == request);
-        if let (Some(client), Some(place)) = (client.filter(|client| *client < self.params.clients), place) {
-            out.send(Id::from(self.params.replicas + client), Msg::Reply(place + 1));
+        let place = self.executed.iter().position(|other| *other == request);
+        if let (Some(client), Some(place)) = (client.filter(|client| *client < cx.params.clients), place) {
+            cx.send(Id::from(cx.params.replicas + client), Msg::Reply(place + 1));
         }
     }
 }

@@ -6,10 +6,7 @@ use quorate::Id;
 use quorate::model::{Gather, Node, Property};
 use quorate::system::{Evidence, FairClass, Fairness, Level};
 
-use super::Pbft;
-use super::member::{Member, State};
-use super::message::{Certificate, Request, Seq, View};
-use super::replica::ReplicaState;
+use super::{Certificate, Member, Pbft, Replica, Request, Seq, State, View};
 
 /// Messages of correct replicas arrive, and timers fire. Liars may stay silent.
 const HONEST: Fairness = Fairness::all(Level::Weak).with(FairClass::Choices, Level::Nothing);
@@ -56,11 +53,11 @@ pub(super) fn all() -> Vec<Property<Pbft>> {
 pub(super) type Reading<T> = Option<(Id, T)>;
 
 /// The state of a correct replica; what is on its disk while it is down.
-fn replica<'a>(node: &Node<'a, Member>) -> Option<&'a ReplicaState> {
+fn replica<'a>(node: &Node<'a, Member>) -> Option<&'a Replica> {
     node.state.map_or(node.storage, State::correct)
 }
 
-fn read<T>(node: &Node<'_, Member>, of: impl Fn(&ReplicaState) -> T) -> Reading<T> {
+fn read<T>(node: &Node<'_, Member>, of: impl Fn(&Replica) -> T) -> Reading<T> {
     Some((node.id, of(replica(node)?)))
 }
 
@@ -83,7 +80,7 @@ pub(super) fn executed(_: &Pbft, node: &Node<'_, Member>) -> Reading<Vec<Request
 pub(super) type UnderWay = (View, Seq, BTreeMap<Seq, Request>);
 
 pub(super) fn under_way(_: &Pbft, node: &Node<'_, Member>) -> Reading<UnderWay> {
-    let of_slots = |me: &ReplicaState| me.slots.iter().map(|(seq, slot)| (*seq, slot.request)).gather();
+    let of_slots = |me: &Replica| me.slots.iter().map(|(seq, slot)| (*seq, slot.request)).gather();
     let is_changing = replica(node)?.changing.is_some();
     read(node, |me| (me.view, me.stable, of_slots(me))).filter(|_| !is_changing)
 }

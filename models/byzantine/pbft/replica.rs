@@ -2,34 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Role, WriteAhead};
-use quorate::{Id, Out};
+use quorate::Id;
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
-use super::message::{Certificate, Lie, Msg, Proof, Request, Seq, Timer, View};
-use super::{Deviation, Params};
-
-/// The commands that a role can issue. A replica saves its whole state, and receives lies as random choices.
-pub type Commands = quorate::model::Commands<Msg, Timer, Lie, ReplicaState>;
-
-/// A correct replica and its configuration.
-#[derive(Clone, Debug)]
-pub struct Replica {
-    pub(super) id: Id,
-    /// The other replicas.
-    pub(super) peers: Vec<Id>,
-    /// The liars. The model uses them to generate lies; the protocol does not know them.
-    pub(super) liars: BTreeSet<Id>,
-    /// All lies that it may receive from them.
-    pub(super) lies: Vec<Lie>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-}
+use super::{Certificate, Cx, Deviation, Lie, Msg, Pbft, Proof, Request, Role, Seq, Timer, View};
 
 /// A replica's state. All of it is on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct ReplicaState {
+pub struct Replica {
     /// The view in which it takes part, or last did.
     ///
     /// Invariant: it never decreases.
@@ -79,174 +59,161 @@ pub enum Phase {
     Committed,
 }
 
-impl ReplicaState {
+impl Replica {
     /// The view that it wants to be in.
     pub fn goal(&self) -> View {
         self.changing.unwrap_or(self.view)
     }
 }
 
-impl Replica {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Replica {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if cx.params.resends {
+            cx.set_timer(Timer::Resend);
+        }
+        match cx.saved() {
+            Some(saved) => self.clone_from(saved),
+            None => self.start(cx),
+        }
+        self.end_of_step(None, cx);
     }
 
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let before = self.clone();
+        self.receive(cx.sender(), msg, cx);
+        self.save(&before, cx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        match timer {
+            Timer::Resend => self.say_again(cx),
+            Timer::ViewChange => {
+                let before = self.clone();
+                self.time_out(cx);
+                self.save(&before, cx);
+            }
+        }
+    }
+
+    fn on_choice(&mut self, lie: Lie, cx: &mut Cx) {
+        let before = self.clone();
+        self.be_told(&lie, cx);
+        self.save(&before, cx);
+    }
+}
+
+impl Replica {
+    /// Whether it accepts messages of this view. Section 4.4: it accepts none during a view change.
+    pub(super) fn hears(&self, view: View, cx: &Cx) -> bool {
+        self.view == view && (self.changing.is_none() || cx.has(Deviation::NoStopOldView))
+    }
+
+    /// The first start: view 0, whose primary has the requests of all clients.
+    fn start(&mut self, cx: &mut Cx) {
+        self.propose(cx);
+        if cx.params.timed_out {
+            self.begin_view_change(1, cx);
+        }
+    }
+
+    /// Saves the state before any message is sent. Otherwise a restarted replica could contradict itself like a liar.
+    fn save(&self, before: &Self, cx: &mut Cx) {
+        if self != before && !cx.has(Deviation::Forget) {
+            cx.save_before_sending(self.clone());
+        }
+    }
+
+    /// Dispatches a message to its handler.
+    fn receive(&mut self, src: Id, msg: Msg, cx: &mut Cx) {
+        let timed = self.timed_view(cx);
+        match msg {
+            Msg::PrePrepare(told) => self.pre_prepare(src, told, cx),
+            Msg::Prepare(told) => self.prepare(told, cx),
+            Msg::Commit(told) => self.commit(told, cx),
+            Msg::Checkpoint(state) => self.checkpoint(src, state, cx),
+            Msg::ViewChange { view, proof } => self.view_change(view, proof, cx),
+            Msg::NewView { view, proofs } => self.new_view(view, &proofs, cx),
+            Msg::Stable(state) => self.advance(&state, cx),
+            Msg::Reply(_) => {}
+        }
+        self.end_of_step(timed, cx);
+    }
+
+    /// Multicasts a message to all other replicas.
+    pub(super) fn say(&mut self, msg: Msg, cx: &mut Cx) {
+        cx.broadcast(cx.peers(), msg.clone());
+        if cx.params.resends {
+            self.said.insert(msg);
+        }
+    }
+
+    /// Section 3: a sender repeats a message until it is received.
+    fn say_again(&self, cx: &mut Cx) {
+        self.said.iter().for_each(|msg| cx.broadcast(cx.peers(), msg.clone()));
+        cx.set_timer(Timer::Resend);
+    }
+
+    /// Section 4.4: its timer runs out.
+    fn time_out(&mut self, cx: &mut Cx) {
+        self.begin_view_change(self.goal() + 1, cx);
+        self.end_of_step(None, cx);
+    }
+
+    /// Dispatches a lie to its handler.
+    fn be_told(&mut self, lie: &Lie, cx: &mut Cx) {
+        let timed = self.timed_view(cx);
+        match lie {
+            Lie::PrePrepare(seq, request) => {
+                let told = Certificate { seq: *seq, view: self.view, request: *request };
+                if let Some(primary) = cx.lying_primary(self.view) {
+                    self.pre_prepare(primary, told, cx);
+                }
+            }
+            Lie::Prepare(seq) => self.prepared(*seq, cx.lying_backups(self.view), cx),
+            Lie::Commit(seq) => self.committed_local(*seq, cx.active_liars.len(), cx),
+            Lie::Checkpoint(seq) => self.stable(*seq, cx.active_liars.len(), cx),
+            Lie::ViewChange(claim) => self.told_view_change(*claim, cx),
+            Lie::NewView(claim, signers) => self.told_new_view(*claim, signers, cx),
+            Lie::Reply(_) => {}
+        }
+        self.end_of_step(timed, cx);
+    }
+
+    /// The view for which its timer runs.
+    fn timed_view(&self, cx: &Cx) -> Option<View> {
+        self.waits(cx).then(|| self.goal())
+    }
+
+    /// Section 4.4: a timer runs while a request waits to be executed. Only another view than the `timed` one starts it
+    /// again, or useless messages could put it off forever. Also offers the choice of the next lie.
+    fn end_of_step(&self, timed: Option<View>, cx: &mut Cx) {
+        match self.timed_view(cx) {
+            None => cx.cancel_timer(Timer::ViewChange),
+            view if view != timed => cx.set_timer(Timer::ViewChange),
+            Some(_) => {}
+        }
+        cx.choose_for("is told", cx.replica_lies.clone());
+    }
+
+    /// Whether its timer runs. In the last view there is nothing to change to.
+    pub(super) fn waits(&self, cx: &Cx) -> bool {
+        self.executed.len() < cx.params.numbers && self.goal() + 1 < cx.params.views
+    }
+}
+
+impl Pbft {
     /// Section 4: the primary of a view is chosen by its number, round robin.
     pub(super) fn primary_of(&self, view: View) -> Id {
         Id::from(view % self.params.replicas)
     }
 
-    /// Whether it accepts messages of this view. Section 4.4: it accepts none during a view change.
-    pub(super) fn hears(&self, me: &ReplicaState, view: View) -> bool {
-        me.view == view && (me.changing.is_none() || self.breaks(Deviation::NoStopOldView))
-    }
-
-    /// The initial state: view 0, whose primary has the requests of all clients.
-    fn start(&self, out: &mut Out<Commands>) -> ReplicaState {
-        let mut me = ReplicaState::default();
-        self.propose(&mut me, out);
-        if self.params.timed_out {
-            self.begin_view_change(&mut me, 1, out);
-        }
-        self.end_of_step(&me, None, out);
-        me
-    }
-
-    /// Restarts with the saved state.
-    fn come_back(&self, saved: &ReplicaState, out: &mut Out<Commands>) -> ReplicaState {
-        self.end_of_step(saved, None, out);
-        saved.clone()
-    }
-
-    /// Saves the state before any message is sent. Otherwise a restarted replica could contradict itself like a liar.
-    fn save(&self, before: &ReplicaState, me: &ReplicaState, out: &mut Out<Commands>) {
-        if me != before && !self.breaks(Deviation::Forget) {
-            out.save_before_sending(me.clone());
-        }
-    }
-
-    /// Dispatches a message to its handler.
-    fn receive(&self, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let timed = self.timed_view(me);
-        match msg {
-            Msg::PrePrepare(told) => self.pre_prepare(me, src, told, out),
-            Msg::Prepare(told) => self.prepare(me, src, told, out),
-            Msg::Commit(told) => self.commit(me, src, told, out),
-            Msg::Checkpoint(state) => self.checkpoint(me, src, state, out),
-            Msg::ViewChange { view, proof } => self.view_change(me, src, view, proof, out),
-            Msg::NewView { view, proofs } => self.new_view(me, view, &proofs, out),
-            Msg::Stable(state) => self.advance(me, &state, out),
-            Msg::Reply(_) => {}
-        }
-        self.end_of_step(me, timed, out);
-    }
-
-    /// Multicasts a message to all other replicas.
-    pub(super) fn say(&self, me: &mut ReplicaState, msg: Msg, out: &mut Out<Commands>) {
-        out.broadcast(&self.peers, &msg);
-        if self.params.resends {
-            me.said.insert(msg);
-        }
-    }
-
-    /// Section 3: a sender repeats a message until it is received.
-    fn say_again(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        me.said.iter().for_each(|msg| out.broadcast(&self.peers, msg));
-        out.set_timer(Timer::Resend, model_timeout());
-    }
-
-    /// Section 4.4: its timer runs out.
-    fn time_out(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        self.begin_view_change(me, me.goal() + 1, out);
-        self.end_of_step(me, None, out);
-    }
-
-    /// Dispatches a lie to its handler.
-    fn be_told(&self, me: &mut ReplicaState, lie: &Lie, out: &mut Out<Commands>) {
-        let timed = self.timed_view(me);
-        match lie {
-            Lie::PrePrepare(seq, request) => {
-                let told = Certificate { seq: *seq, view: me.view, request: *request };
-                if let Some(primary) = self.lying_primary(me.view) {
-                    self.pre_prepare(me, primary, told, out);
-                }
-            }
-            Lie::Prepare(seq) => self.prepared(me, *seq, self.lying_backups(me.view), out),
-            Lie::Commit(seq) => self.committed_local(me, *seq, self.liars.len(), out),
-            Lie::Checkpoint(seq) => self.stable(me, *seq, self.liars.len(), out),
-            Lie::ViewChange(claim) => self.told_view_change(me, *claim, out),
-            Lie::NewView(claim, signers) => self.told_new_view(me, *claim, signers, out),
-            Lie::Reply(_) => {}
-        }
-        self.end_of_step(me, timed, out);
-    }
-
     /// The primary of a view, if it lies.
     pub(super) fn lying_primary(&self, view: View) -> Option<Id> {
-        self.liars.get(&self.primary_of(view)).copied()
+        self.active_liars.get(&self.primary_of(view)).copied()
     }
 
     /// How many backups of a view lie.
     pub(super) fn lying_backups(&self, view: View) -> usize {
-        self.liars.len() - usize::from(self.lying_primary(view).is_some())
-    }
-
-    /// The view for which its timer runs.
-    fn timed_view(&self, me: &ReplicaState) -> Option<View> {
-        self.waits(me).then(|| me.goal())
-    }
-
-    /// Section 4.4: a timer runs while a request waits to be executed. Only another view than the `timed` one starts it
-    /// again, or useless messages could put it off forever. Also offers the choice of the next lie.
-    fn end_of_step(&self, me: &ReplicaState, timed: Option<View>, out: &mut Out<Commands>) {
-        match self.timed_view(me) {
-            None => out.cancel_timer(Timer::ViewChange),
-            view if view != timed => out.set_timer(Timer::ViewChange, model_timeout()),
-            Some(_) => {}
-        }
-        out.choose_random("is told", self.lies.clone());
-    }
-
-    /// Whether its timer runs. In the last view there is nothing to change to.
-    pub(super) fn waits(&self, me: &ReplicaState) -> bool {
-        me.executed.len() < self.params.numbers && me.goal() + 1 < self.params.views
-    }
-}
-
-impl Role for Replica {
-    type Commands = Commands;
-    type State = ReplicaState;
-
-    fn on_start(&self, _: Id, saved: Option<&ReplicaState>, out: &mut Out<Commands>) -> ReplicaState {
-        if self.params.resends {
-            out.set_timer(Timer::Resend, model_timeout());
-        }
-        match saved {
-            Some(saved) => self.come_back(saved, out),
-            None => self.start(out),
-        }
-    }
-
-    fn on_msg(&self, _: Id, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let before = me.clone();
-        self.receive(me, src, msg, out);
-        self.save(&before, me, out);
-    }
-
-    fn on_timeout(&self, _: Id, me: &mut ReplicaState, timer: &Timer, out: &mut Out<Commands>) {
-        match timer {
-            Timer::Resend => self.say_again(me, out),
-            Timer::ViewChange => {
-                let before = me.clone();
-                self.time_out(me, out);
-                self.save(&before, me, out);
-            }
-        }
-    }
-
-    fn on_random(&self, _: Id, me: &mut ReplicaState, lie: &Lie, out: &mut Out<Commands>) {
-        let before = me.clone();
-        self.be_told(me, lie, out);
-        self.save(&before, me, out);
+        self.active_liars.len() - usize::from(self.lying_primary(view).is_some())
     }
 }

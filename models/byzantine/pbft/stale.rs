@@ -4,27 +4,25 @@ use quorate::Id;
 use quorate::model::Node;
 use quorate::stateright::actor::Envelope;
 
-use super::client::ClientState;
-use super::member::{Member, State};
-use super::message::{Certificate, Msg, View};
-use super::replica::{Phase, ReplicaState};
-use super::{Deviation, Pbft};
+use super::{Certificate, Client, Deviation, Member, Msg, Participant, Pbft, Phase, Replica, State, View};
 
 impl Pbft {
     /// Whether a message is stale. Liars ignore all messages, since their lies are choices of the receivers.
     pub(super) fn is_over(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
         match (node.state, node.storage) {
-            _ if self.liars().contains(&node.id) => true,
-            (Some(State::Correct(me)), _) | (None, Some(me)) => self.is_over_for_replica(me, node, message),
+            _ if self.liars.contains(&node.id) => true,
+            (Some(State::Participant(Participant::Correct(me))), _) | (None, Some(me)) => {
+                self.is_over_for_replica(me, node, message)
+            }
             (Some(State::Client(me)), _) => is_over_for_client(me, message),
-            (Some(State::Liar) | None, _) => false,
+            (Some(State::Participant(Participant::Liar)) | None, _) => false,
         }
     }
 
     /// A replica never goes back to a view below the one that it asks for. It needs the prepares of such a view only as
     /// evidence against liars.
-    fn is_over_for_replica(&self, me: &ReplicaState, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        let returns = self.deviations.has(Deviation::ReturnToOldView);
+    fn is_over_for_replica(&self, me: &Replica, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+        let returns = self.has(Deviation::ReturnToOldView);
         let is_left = |view: View| view < me.goal() && !(returns && view > me.view);
         let is_done = |told: &Certificate, phase: Phase| {
             let slot = me.slots.get(&told.seq);
@@ -54,13 +52,12 @@ impl Pbft {
     }
 
     /// Whether a replica looks at the view changes of others for a view: as its primary, or because the primary lies.
-    fn judges(&self, replica: Id, view: View) -> bool {
-        let primary = Id::from(view % self.params.replicas);
-        primary == replica || self.liars().contains(&primary) && !self.params.silent
+    pub(super) fn judges(&self, replica: Id, view: View) -> bool {
+        self.primary_of(view) == replica || self.lying_primary(view).is_some()
     }
 }
 
-fn is_over_for_client(me: &ClientState, message: &Envelope<Msg>) -> bool {
+fn is_over_for_client(me: &Client, message: &Envelope<Msg>) -> bool {
     let is_known = |place: usize| me.accepted.is_some() || me.answers.contains(&(place, message.src));
     matches!(message.msg, Msg::Reply(place) if is_known(place))
 }

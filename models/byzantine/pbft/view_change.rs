@@ -2,194 +2,159 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::Id;
 use quorate::model::Gather;
-use quorate::{Id, Out};
 
-use super::Deviation;
-use super::message::{Certificate, Msg, Proof, Request, Seq, View};
-use super::replica::{Commands, Replica, ReplicaState};
+use super::{Certificate, Cx, Deviation, Msg, Pbft, Proof, Replica, Request, Seq, View};
 
 impl Replica {
     /// A replica whose timer expires leaves the view, and sends its checkpoint and certificates.
-    pub(super) fn begin_view_change(&self, me: &mut ReplicaState, view: View, out: &mut Out<Commands>) {
-        me.changing = Some(view);
-        if !self.hears(me, me.view) {
+    pub(super) fn begin_view_change(&mut self, view: View, cx: &mut Cx) {
+        self.changing = Some(view);
+        if !self.hears(self.view, cx) {
             // Of the old view only the certificates count.
-            me.slots.clear();
-            me.commits.clear();
+            self.slots.clear();
+            self.commits.clear();
         }
-        let judges = self.judges(view);
-        me.view_changes.retain(|(other, _), _| *other > view || *other == view && judges);
-        me.prepares.retain(|(_, signer)| !self.liars.is_empty() && (*signer == self.id || judges));
-        me.said.retain(Msg::is_of_any_view);
-        self.say(me, Msg::ViewChange { view, proof: self.proof(me) }, out);
+        let judges = cx.judges(cx.id(), view);
+        self.view_changes.retain(|(other, _), _| *other > view || *other == view && judges);
+        self.prepares.retain(|(_, signer)| !cx.active_liars.is_empty() && (*signer == cx.id() || judges));
+        self.said.retain(Msg::is_of_any_view);
+        self.say(Msg::ViewChange { view, proof: self.proof(cx) }, cx);
     }
 
     /// `C` and `P`: the stable checkpoint, and of each later number the certificate of the latest view.
-    fn proof(&self, me: &ReplicaState) -> Proof {
+    fn proof(&self, cx: &Cx) -> Proof {
         let latest = |certificate: &&Certificate| {
-            let same = me.certificates.iter().filter(|other| other.seq == certificate.seq);
+            let same = self.certificates.iter().filter(|other| other.seq == certificate.seq);
             same.map(|other| other.view).max() == Some(certificate.view)
         };
-        let mut prepared: BTreeSet<Certificate> = me.certificates.iter().filter(latest).copied().gather();
-        if self.breaks(Deviation::OmitCertificates) {
+        let mut prepared: BTreeSet<Certificate> = self.certificates.iter().filter(latest).copied().gather();
+        if cx.has(Deviation::OmitCertificates) {
             prepared.clear();
         }
-        Proof { stable: me.executed[..me.stable].to_vec(), prepared }
+        Proof { stable: self.executed[..self.stable].to_vec(), prepared }
     }
 
     /// Handles the view change of another replica. The new primary needs it; if that primary lies, every replica needs
     /// it as evidence. A replica whose timer is not running joins the view change.
-    pub(super) fn view_change(
-        &self,
-        me: &mut ReplicaState,
-        src: Id,
-        view: View,
-        proof: Proof,
-        out: &mut Out<Commands>,
-    ) {
-        let is_mine = me.changing == Some(view) && self.judges(view);
-        if is_mine || view > me.goal() && !self.waits(me) {
-            me.view_changes.insert((view, src), proof);
-            self.join(me, 0, out);
-            self.begin_view(me, &BTreeMap::new(), out);
+    pub(super) fn view_change(&mut self, view: View, proof: Proof, cx: &mut Cx) {
+        let is_mine = self.changing == Some(view) && cx.judges(cx.id(), view);
+        if is_mine || view > self.goal() && !self.waits(cx) {
+            self.view_changes.insert((view, cx.sender()), proof);
+            self.join(0, cx);
+            self.begin_view(&BTreeMap::new(), cx);
         }
-    }
-
-    /// Whether this replica has to validate the view changes for a view.
-    fn judges(&self, view: View) -> bool {
-        self.primary_of(view) == self.id || self.lying_primary(view).is_some()
     }
 
     /// Section 4.5.2: f + 1 replicas that ask for later views make a replica ask for the earliest of these, and for
     /// the next one as long as that is so. At first `lies` of them are liars.
-    fn join(&self, me: &mut ReplicaState, mut lies: usize, out: &mut Out<Commands>) {
-        while let Some(view) = self.drawn_to(me, lies) {
-            self.begin_view_change(me, view, out);
+    fn join(&mut self, mut lies: usize, cx: &mut Cx) {
+        while let Some(view) = self.drawn_to(lies, cx) {
+            self.begin_view_change(view, cx);
             lies = 0;
         }
     }
 
-    fn drawn_to(&self, me: &ReplicaState, lies: usize) -> Option<View> {
+    fn drawn_to(&self, lies: usize, cx: &Cx) -> Option<View> {
         let later: BTreeSet<(View, Id)> =
-            me.view_changes.keys().copied().filter(|(view, _)| *view > me.goal()).gather();
+            self.view_changes.keys().copied().filter(|(view, _)| *view > self.goal()).gather();
         let others: BTreeSet<Id> = later.iter().map(|(_, id)| *id).gather();
-        let view = later.first().map_or(me.goal() + 1, |(view, _)| *view);
-        let is_drawn = others.len() + lies > self.params.tolerated && !self.breaks(Deviation::NoJoin);
-        (is_drawn && view < self.params.views && !self.waits(me)).then_some(view)
+        let view = later.first().map_or(self.goal() + 1, |(view, _)| *view);
+        let is_drawn = others.len() + lies > cx.params.tolerated && !cx.has(Deviation::NoJoin);
+        (is_drawn && view < cx.params.views && !self.waits(cx)).then_some(view)
     }
 
     /// Whether a prepare of a view that is over may be part of a certificate that a liar presents to it.
-    pub(super) fn is_evidence(&self, me: &ReplicaState, told: Certificate) -> bool {
-        let is_known = me.certificates.contains(&told) || told.seq <= me.stable;
-        !self.liars.is_empty() && !is_known && me.changing.is_some_and(|view| told.view < view && self.judges(view))
+    pub(super) fn is_evidence(&self, told: Certificate, cx: &Cx) -> bool {
+        let is_known = self.certificates.contains(&told) || told.seq <= self.stable;
+        !cx.active_liars.is_empty()
+            && !is_known
+            && self.changing.is_some_and(|view| told.view < view && cx.judges(cx.id(), view))
     }
 
     /// Handles the view changes of the liars.
-    pub(super) fn told_view_change(&self, me: &mut ReplicaState, claim: Option<Certificate>, out: &mut Out<Commands>) {
-        self.join(me, self.liars.len(), out);
-        if self.is_valid(me, claim) {
-            self.begin_view(me, &self.their_proofs(claim), out);
+    pub(super) fn told_view_change(&mut self, claim: Option<Certificate>, cx: &mut Cx) {
+        self.join(cx.active_liars.len(), cx);
+        if self.is_valid(claim, cx) {
+            self.begin_view(&cx.their_proofs(claim), cx);
         }
-    }
-
-    /// The content of the liars' view changes.
-    fn their_proofs(&self, claim: Option<Certificate>) -> BTreeMap<Id, Proof> {
-        let proof = Proof { stable: Vec::new(), prepared: claim.into_iter().gather() };
-        self.liars.iter().map(|liar| (*liar, proof.clone())).gather()
     }
 
     /// Whether a certificate can be presented: 2f backups have signed a prepare, and the primary a pre-prepare, which
     /// it has where a correct backup has signed.
-    fn is_valid(&self, me: &ReplicaState, claim: Option<Certificate>) -> bool {
+    fn is_valid(&self, claim: Option<Certificate>, cx: &Cx) -> bool {
         let Some(claim) = claim else { return true };
-        let signers = me.prepares.iter().filter(|(prepare, _)| *prepare == claim).count();
-        let is_proposed = signers > 0 || self.lying_primary(claim.view).is_some();
-        let is_signed = is_proposed && signers + self.lying_backups(claim.view) >= self.params.quorum() - 1;
-        let is_shown = me.certificates.contains(&claim) || is_signed;
-        claim.view < me.goal() && (is_shown || self.breaks(Deviation::ForgedCertificate))
+        let signers = self.prepares.iter().filter(|(prepare, _)| *prepare == claim).count();
+        let is_proposed = signers > 0 || cx.lying_primary(claim.view).is_some();
+        let is_signed = is_proposed && signers + cx.lying_backups(claim.view) >= cx.params.quorum() - 1;
+        let is_shown = self.certificates.contains(&claim) || is_signed;
+        claim.view < self.goal() && (is_shown || cx.has(Deviation::ForgedCertificate))
     }
 
     /// The new primary has 2f + 1 view changes, its own and the `lies` included, and begins the view.
-    fn begin_view(&self, me: &mut ReplicaState, lies: &BTreeMap<Id, Proof>, out: &mut Out<Commands>) {
-        let Some(view) = me.changing.filter(|view| self.primary_of(*view) == self.id) else { return };
-        let others = me.view_changes.iter().filter(|((of, _), _)| *of == view).map(|((_, id), proof)| (*id, proof));
+    fn begin_view(&mut self, lies: &BTreeMap<Id, Proof>, cx: &mut Cx) {
+        let Some(view) = self.changing.filter(|view| cx.primary_of(*view) == cx.id()) else { return };
+        let others = self.view_changes.iter().filter(|((of, _), _)| *of == view).map(|((_, id), proof)| (*id, proof));
         let mut proofs: BTreeMap<Id, Proof> = others.map(|(id, proof)| (id, proof.clone())).gather();
-        proofs.insert(self.id, self.proof(me));
+        proofs.insert(cx.id(), self.proof(cx));
         proofs.extend(lies.clone());
-        if proofs.len() >= self.view_changes_needed() {
-            self.enter(me, view, &proofs, out);
-            self.say(me, Msg::NewView { view, proofs }, out);
-            self.propose(me, out);
+        if proofs.len() >= cx.view_changes_needed() {
+            self.enter(view, &proofs, cx);
+            self.say(Msg::NewView { view, proofs }, cx);
+            self.propose(cx);
         }
-    }
-
-    fn view_changes_needed(&self) -> usize {
-        let needed = self.params.quorum();
-        if self.breaks(Deviation::ViewChangeQuorumSmall) { needed - 1 } else { needed }
     }
 
     /// A backup enters a view that a correct primary begins, unless it has asked for a later one. That later view
     /// change would omit anything that it prepared now. The content of the message is signed, and the primary has
     /// checked it.
-    pub(super) fn new_view(
-        &self,
-        me: &mut ReplicaState,
-        view: View,
-        proofs: &BTreeMap<Id, Proof>,
-        out: &mut Out<Commands>,
-    ) {
-        let is_given_up = view < me.goal() && !self.breaks(Deviation::ReturnToOldView);
-        if view > me.view && !is_given_up {
-            self.enter(me, view, proofs, out);
+    pub(super) fn new_view(&mut self, view: View, proofs: &BTreeMap<Id, Proof>, cx: &mut Cx) {
+        let is_given_up = view < self.goal() && !cx.has(Deviation::ReturnToOldView);
+        if view > self.view && !is_given_up {
+            self.enter(view, proofs, cx);
         }
     }
 
     /// A lying primary begins the view with view changes of its choice.
-    pub(super) fn told_new_view(
-        &self,
-        me: &mut ReplicaState,
-        claim: Option<Certificate>,
-        signers: &BTreeSet<Id>,
-        out: &mut Out<Commands>,
-    ) {
-        let Some(view) = me.changing.filter(|view| self.lying_primary(*view).is_some()) else { return };
-        let shown = |signer: &Id| match *signer == self.id {
-            true => Some((self.id, self.proof(me))),
-            false => Some((*signer, me.view_changes.get(&(view, *signer))?.clone())),
+    pub(super) fn told_new_view(&mut self, claim: Option<Certificate>, signers: &BTreeSet<Id>, cx: &mut Cx) {
+        let Some(view) = self.changing.filter(|view| cx.lying_primary(*view).is_some()) else { return };
+        let shown = |signer: &Id| match *signer == cx.id() {
+            true => Some((cx.id(), self.proof(cx))),
+            false => Some((*signer, self.view_changes.get(&(view, *signer))?.clone())),
         };
         let mut proofs: BTreeMap<Id, Proof> = signers.iter().filter_map(shown).gather();
         let is_complete = proofs.len() == signers.len();
-        proofs.extend(self.their_proofs(claim));
-        if is_complete && self.is_valid(me, claim) && proofs.len() >= self.view_changes_needed() {
-            self.enter(me, view, &proofs, out);
+        proofs.extend(cx.their_proofs(claim));
+        if is_complete && self.is_valid(claim, cx) && proofs.len() >= cx.view_changes_needed() {
+            self.enter(view, &proofs, cx);
         }
     }
 
     /// The view begins: the stable checkpoint is the latest that was shown, and what comes after it is proposed again.
-    fn enter(&self, me: &mut ReplicaState, view: View, proofs: &BTreeMap<Id, Proof>, out: &mut Out<Commands>) {
-        (me.view, me.changing) = (view, None);
-        me.said.retain(Msg::is_of_any_view);
-        me.slots.clear();
-        me.commits.clear();
-        me.view_changes.retain(|(other, _), _| *other > view);
+    fn enter(&mut self, view: View, proofs: &BTreeMap<Id, Proof>, cx: &mut Cx) {
+        (self.view, self.changing) = (view, None);
+        self.said.retain(Msg::is_of_any_view);
+        self.slots.clear();
+        self.commits.clear();
+        self.view_changes.retain(|(other, _), _| *other > view);
         // Prepares of others can be received again. After the last view they are not needed.
-        me.prepares.retain(|(_, signer)| *signer == self.id && view + 1 < self.params.views);
+        self.prepares.retain(|(_, signer)| *signer == cx.id() && view + 1 < cx.params.views);
         let latest = proofs.values().map(|proof| &proof.stable).max_by_key(|state| state.len());
-        if let Some(latest) = latest.filter(|_| !self.breaks(Deviation::IgnoreCheckpoint)) {
-            self.settle(me, latest, out);
+        if let Some(latest) = latest.filter(|_| !cx.has(Deviation::IgnoreCheckpoint)) {
+            self.settle(latest, cx);
         }
-        for (seq, request) in self.proposed_again(me, proofs) {
-            self.accept(me, Certificate { seq, view, request }, out);
+        for (seq, request) in self.proposed_again(proofs, cx) {
+            self.accept(Certificate { seq, view, request }, cx);
         }
     }
 
     /// `O`: for each number up to the last that was shown to be prepared, the request of the latest view; the null
     /// request where nothing is shown. If a deviation prepares different requests in one view, the greatest wins.
-    fn proposed_again(&self, me: &ReplicaState, proofs: &BTreeMap<Id, Proof>) -> BTreeMap<Seq, Request> {
+    fn proposed_again(&self, proofs: &BTreeMap<Id, Proof>, cx: &Cx) -> BTreeMap<Seq, Request> {
         let mut shown: BTreeSet<Certificate> =
             proofs.values().flat_map(|proof| proof.prepared.iter().copied()).gather();
-        if self.breaks(Deviation::NoCertificates) {
+        if cx.has(Deviation::NoCertificates) {
             shown.clear();
         }
         let last = shown.iter().map(|certificate| certificate.seq).max().unwrap_or(0);
@@ -197,6 +162,19 @@ impl Replica {
             let same = shown.iter().filter(|certificate| certificate.seq == seq);
             same.max_by_key(|certificate| (certificate.view, certificate.request)).map(|latest| latest.request)
         };
-        (me.stable + 1..=last).map(|seq| (seq, latest(seq).unwrap_or(Request::Null))).gather()
+        (self.stable + 1..=last).map(|seq| (seq, latest(seq).unwrap_or(Request::Null))).gather()
+    }
+}
+
+impl Pbft {
+    /// The content of the liars' view changes.
+    fn their_proofs(&self, claim: Option<Certificate>) -> BTreeMap<Id, Proof> {
+        let proof = Proof { stable: Vec::new(), prepared: claim.into_iter().gather() };
+        self.active_liars.iter().map(|liar| (*liar, proof.clone())).gather()
+    }
+
+    fn view_changes_needed(&self) -> usize {
+        let needed = self.params.quorum();
+        if self.has(Deviation::ViewChangeQuorumSmall) { needed - 1 } else { needed }
     }
 }

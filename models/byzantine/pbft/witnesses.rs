@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use quorate::model::Property;
 use quorate::system::Evidence;
 
-use super::Pbft;
-use super::message::{Certificate, Request, View};
 use super::properties::{
     Committed, Reading, UnderWay, accepted, certificates, committed, executed, not_executed, under_way,
 };
+use super::{Certificate, Pbft, Request, View};
 
 /// All witnesses.
 pub(super) fn all() -> Vec<Property<Pbft>> {
