@@ -44,6 +44,69 @@ UNSOLD = SHOP.replace("always, ", "always, no_deadlock, ")
 UNSOLD += "\n    @no_deadlock\n    def unsold():\n        assert not shop.sold\n"
 SPARE = ("LIMIT = 2", 'LIMIT, SPARE = 2, param("spare", 0, high=1)'), ("sold += 1", "sold += 1 + SPARE * 2")
 
+ELECTION = """
+    from quorate import Node, always, param, send
+
+    N = param("voters", 3)
+
+
+    class Voter(Node):
+        has_voted = False
+
+        def ask(self):
+            if not self.has_voted:
+                self.has_voted = True
+                send(self.sender.vote())
+
+
+    class Candidate(Node):
+        votes = frozenset()
+
+        def start(self):
+            for voter in voters:
+                send(voter.ask())
+
+        def vote(self):
+            self.votes |= {self.sender}
+
+
+    voters, candidates = Voter.many(N), Candidate.many(2)
+
+
+    @always
+    def one_winner():
+        assert sum(len(it.votes) > N // 2 for it in candidates) <= 1
+"""
+ELECTION_SPEC = """
+    protocol = "../vote.py"
+    [[check]]
+    name = "plain"
+    [[check]]
+    name = "copies"
+    network = "duplicating"
+"""
+
+
+class Networks(Case):
+    def missed(self, *edits):
+        """The line about the neighbour that these edits break."""
+        self.write("specs/vote.toml", ELECTION_SPEC)
+        self.write("old/vote.py", ELECTION)
+        source = ELECTION
+        for old, new in edits:
+            source = source.replace(old, new)
+        self.write("vote.py", source)
+
+        printed = self.quorate("check --name plain --against old/vote.py --neighbour-time 1h", 1)
+        return next(line for line in printed.splitlines() if line.startswith("MISSED"))
+
+    def test_a_run_without_a_duplicate_keeps_the_network_of_its_check(self):
+        self.assertRegex(self.missed(("> N // 2", ">= 2")), "violated with voters = 4$")
+
+    def test_a_run_with_a_duplicate_names_that_network(self):
+        counts = ("self.votes |= {self.sender}", "self.votes |= {min(len(self.votes), 1)}")
+        self.assertRegex(self.missed(counts), "violated with a duplicating network$")
+
 
 class Shop(Reports):
     def versions(self, *edits, base=SHOP):

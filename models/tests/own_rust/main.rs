@@ -157,6 +157,8 @@ fn a_crate_gets_its_own_names_and_the_library_the_others() {
     home.run("cd mine && git init -q && git add . && git -c user.name=t -c user.email=t commit -qm t", 0, "");
     home.edit("mine/src/main.rs", GUARD, "true ||");
     let report = home.run("quorate check mine --against HEAD", 1, "holds -> violated");
+    // The program gets the base as a built executable, and must still call it by the user's word.
+    assert!(report.contains(" against HEAD: "), "{report}");
     home.run(printed(&report, "again:"), 1, "no-lost-update");
     home.run(&printed(&report, "open:").replace("explore", "replay"), 0, "confirmed");
     home.run("quorate check mine --output json=mine/r.json; quorate replay mine/r.json", 0, "confirmed");

@@ -18,16 +18,18 @@ mod sharing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use quorate_core::engine::Method;
 use quorate_core::model::{Environment, NetworkKind, ParamValue};
 use quorate_core::trace::Trace;
 
 pub(crate) use self::sharing::Split;
-use crate::run::growth::candidate::{Candidate, Knowledge};
+use crate::run::growth::candidate::{ALLOWANCE_MIN, Candidate, Knowledge};
 use crate::run::growth::configuration::{Configuration, RequestKey};
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::origin::{Origin, Reference, Track};
+use crate::run::growth::probe::Probe;
 use crate::run::result::CheckResult;
-use crate::run::trial::Division;
+use crate::run::trial::{Division, RunLimits};
 use crate::spec::Described;
 
 /// The policy of a growth: which steps it takes, and what it does after a violation.
@@ -126,6 +128,30 @@ impl Growth<'_> {
     /// The same [differences](Self::differences), also as names and values.
     pub(crate) fn settings(&self, candidate: &Candidate, origin_ix: usize) -> Vec<super::configuration::Difference> {
         self.origin_states[origin_ix].reference.differences(&candidate.config, candidate.instance.as_ref())
+    }
+
+    /// Repeats the search of a relaxed candidate on the network of its origin. Returns how that instance differs from the origin,
+    /// and the result. The reduced search has the same states there, and keeps the runs that need no duplicate.
+    pub(crate) fn on_given_network(&self, candidate: &Candidate, run: RunLimits<'_>) -> (Vec<String>, CheckResult) {
+        let reference = &self.origin_states[candidate.origin_ix].reference;
+        let mut request = candidate.request.clone();
+        request.network = reference.request.network;
+
+        let probe = Probe {
+            origin: self.origins[candidate.origin_ix].clone(),
+            track: Track::Safety,
+            request,
+            described: self.described.get(&self.model_key(candidate)).cloned(),
+            properties: candidate.claims.keys().filter(|name| candidate.violates(name)).cloned().collect(),
+            method: Method::Reduced,
+            allowance: ALLOWANCE_MIN.max(2 * candidate.record.work),
+            load_work: 0,
+        };
+        let checked = probe.run(run).checked;
+
+        let instance = &checked.check.instance;
+        let differences = reference.differences(&Configuration::of(instance, &reference.parameters), Some(instance));
+        (differences.into_iter().map(|difference| difference.words).collect(), checked)
     }
 
     fn model_key(&self, candidate: &Candidate) -> ModelKey {

@@ -331,21 +331,74 @@ impl Guide for EditGuide<'_> {
     }
 
     fn violated(&mut self, growth: &Growth<'_>, candidate: &Candidate, checked: &CheckResult) -> Reaction {
-        let Surveyor { results, declared, runner, workspace, limit, .. } = self.surveyor;
-        let check_ix = self.check_ixs[candidate.origin_ix];
-        let origin = &growth.origins[candidate.origin_ix];
         let difference = listed(&growth.differences(candidate, candidate.origin_ix));
-
-        let mut checked = checked.clone();
-        checked.check.name = match origin.check.telling_name() {
-            "" => difference.clone(),
-            name => format!("{name}, with {difference}"),
-        };
-        let (Some(outcome), Some(base), Some(instance)) =
-            (checked.outcome(), self.surveyor.base(check_ix), &candidate.instance)
+        let is_relaxed = candidate.track == Track::Relaxed;
+        let Some(judgement) = self.judge(growth, candidate, Neighbour { difference: &difference, checked, is_relaxed })
         else {
             return Reaction::Continue;
         };
+
+        match judgement {
+            Judgement::Counts(regression, places) => {
+                let simpler = if is_relaxed { self.without_duplicates(growth, candidate, &regression) } else { None };
+                let (regression, places) = simpler.unwrap_or((*regression, places));
+                self.violations.add_regression(regression, places);
+                if self.violations.is_certain() { Reaction::Stop } else { Reaction::SkipInstance }
+            }
+            Judgement::Excused(excuse) => {
+                let outcome = checked.outcome().expect("it has a violation");
+                let violated = Vec::from_iter(outcome.violated().map(|ix| outcome.properties[ix].name.clone()));
+                self.violations.add_uncounted(self.check_ixs[candidate.origin_ix], &difference, violated, &excuse);
+                if excuse.covers_instance() { Reaction::SkipInstance } else { Reaction::Continue }
+            }
+        }
+    }
+}
+
+/// A search of an instance that has the steps of some candidate.
+#[derive(Clone, Copy)]
+struct Neighbour<'a> {
+    /// How the instance differs from its check.
+    difference: &'a str,
+    checked: &'a CheckResult,
+    /// Whether the growth has chosen its network.
+    is_relaxed: bool,
+}
+
+impl EditGuide<'_> {
+    /// The regression of a relaxed candidate on the network of its check, if it is just as certain there. The duplicating
+    /// network is then no part of the mistake.
+    fn without_duplicates(
+        &self,
+        growth: &Growth<'_>,
+        candidate: &Candidate,
+        relaxed: &Regression,
+    ) -> Option<(Regression, Places)> {
+        let (differences, checked) = growth.on_given_network(candidate, self.surveyor.runner.for_trials());
+        let neighbour = Neighbour { difference: &listed(&differences), checked: &checked, is_relaxed: false };
+
+        match self.judge(growth, candidate, neighbour)? {
+            Judgement::Counts(regression, places) if regression.baseline == relaxed.baseline => {
+                Some((*regression, places))
+            }
+            Judgement::Counts(..) | Judgement::Excused(_) => None,
+        }
+    }
+
+    /// Judges the violations of a neighbour. `None` if it has none, or there is no base.
+    fn judge(&self, growth: &Growth<'_>, candidate: &Candidate, neighbour: Neighbour<'_>) -> Option<Judgement> {
+        let Surveyor { results, declared, runner, workspace, limit, .. } = self.surveyor;
+        let Neighbour { difference, checked, is_relaxed } = neighbour;
+        let check_ix = self.check_ixs[candidate.origin_ix];
+        let origin = &growth.origins[candidate.origin_ix];
+
+        let mut checked = checked.clone();
+        checked.check.name = match origin.check.telling_name() {
+            "" => difference.to_owned(),
+            name => format!("{name}, with {difference}"),
+        };
+        let outcome = checked.outcome().filter(|outcome| has_violation(outcome))?;
+        let instance = &checked.check.instance;
 
         let mut request = CheckRequest { name: checked.check.name.clone(), ..origin.check_of(instance) };
         request.limits.time = limit.time;
@@ -354,29 +407,19 @@ impl Guide for EditGuide<'_> {
             check_ix,
             origin: &results[check_ix],
             changes: &candidate.changes,
-            difference: &difference,
+            difference,
             request,
-            is_relaxed: candidate.track == Track::Relaxed,
+            is_relaxed,
             without_new_values: self.without_new_values(instance, &candidate.changes, origin),
             checked: &checked,
             outcome,
             holding: &origin.properties,
             entry: origin.entry,
-            base,
+            base: self.surveyor.base(check_ix)?,
             declared,
             runner,
             workspace,
         };
-        match suspect.judge() {
-            Judgement::Counts(regression, places) => {
-                self.violations.add_regression(*regression, places);
-                if self.violations.is_certain() { Reaction::Stop } else { Reaction::SkipInstance }
-            }
-            Judgement::Excused(excuse) => {
-                let violated = Vec::from_iter(outcome.violated().map(|ix| outcome.properties[ix].name.clone()));
-                self.violations.add_uncounted(check_ix, &difference, violated, &excuse);
-                if excuse.covers_instance() { Reaction::SkipInstance } else { Reaction::Continue }
-            }
-        }
+        Some(suspect.judge())
     }
 }
