@@ -1,4 +1,4 @@
-"""What a counterexample says about the steps that do not happen, and about a wait that times out."""
+"""What a counterexample says about the steps that do not happen, and about what a fault has hit."""
 
 from support import Case
 
@@ -39,6 +39,46 @@ def still_locked():
     assert client.saw != "nothing"
 """
 
+TWO_KEYS = """
+from quorate import Node, always, stores, timing
+timing(delay=0)
+
+class Client(Node):
+    saw = "held"
+
+    async def run(self):
+        self.saw = await redis.get("lock")
+
+redis = stores.Redis.one(data={"hint": 1, "lock": "held"}, ttl={"hint": 1000, "lock": 1000}, durability="always")
+client = Client.one()
+
+@always
+def still_locked():
+    assert client.saw == "held"
+"""
+
+POLLER = """
+from quorate import Node, eventually, no_deadlock, sleep, stores
+
+class Poller(Node):
+    is_done = False
+
+    async def run(self):
+        LOOP
+        self.is_done = True
+
+class Taker(Node):
+    async def run(self):
+        await redis.blpop("jobs")
+
+redis = stores.Redis.one()
+poller, taker = Poller.one(), Taker.one()
+
+@KIND
+def ends():
+    return poller.is_done
+"""
+
 
 class Standstill(Case):
     def test_an_action_that_has_used_up_its_times_is_named(self) -> None:
@@ -48,6 +88,18 @@ class Standstill(Case):
     def test_an_unfair_action_is_named(self) -> None:
         self.write("worker.py", WORKER.replace("OPTION", "fair=False"))
         self.quorate("check worker.py", 1, "work(), which need not happen")
+
+    def test_a_restart_names_each_key_that_it_has_lost(self) -> None:
+        self.write("reader.py", TWO_KEYS)
+        self.quorate("check reader.py --crashes 1,redis", 1, "removes hint = 1, lock = held")
+
+    def test_a_running_loop_with_one_await_does_not_wait(self) -> None:
+        for loop in 'while not await redis.get("ready"): pass', "while not self.is_done: await sleep(1)":
+            for kind in "eventually", "no_deadlock":
+                with self.subTest(loop=loop, kind=kind):
+                    self.write("poller.py", POLLER.replace("LOOP", loop).replace("KIND", kind))
+                    printed = self.quorate("check poller.py", 1, "waiting taker (for redis)")
+                    self.assertNotRegex(printed, "waiting +poller")
 
     def test_an_early_timeout_names_its_call(self) -> None:
         self.write("reader.py", READER)

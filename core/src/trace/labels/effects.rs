@@ -19,6 +19,8 @@ use crate::trace::{Change, Part, Step};
 pub(super) const VALUE_CHARS_MAX: usize = 22;
 /// A value that the property reads is the point of a run, so it gets more room.
 pub(super) const READ_CHARS_MAX: usize = 120;
+/// The most lost keys that a note names.
+const KEYS_MAX: usize = 4;
 
 /// What an effect does, as far as its rank and its short form depend on that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +50,8 @@ pub(super) struct Effect {
     pub(super) field: String,
     /// Whether it removes an element of a collection.
     pub(super) removes: bool,
+    /// Whether it removes a key that is shown like a field.
+    drops_key: bool,
     /// Whether it switches a boolean field of the state.
     pub(super) is_switch: bool,
     pub(super) relevance: Relevance,
@@ -141,6 +145,7 @@ impl Ranking {
                     part: None,
                     field: String::new(),
                     removes: false,
+                    drops_key: false,
                     is_switch: false,
                     relevance: Relevance::Unknown,
                     weight: 1,
@@ -197,6 +202,7 @@ impl Ranking {
             part: Some(first.part),
             field,
             removes,
+            drops_key: is_data && !removes && !first.path.is_empty() && first.after.is_none(),
             is_switch: first.part == Part::State
                 && matches!((&first.before, &first.after), (Some(Value::Bool(_)), Some(Value::Bool(_)))),
             relevance: self.reads.relevance(first),
@@ -225,6 +231,19 @@ impl Effect {
         });
         detail.unwrap_or_else(|| self.full.clone())
     }
+}
+
+/// One note for all keys that these effects drop, such as `removes hint = 1, lock = held`. `None` unless the first effect
+/// and another one drop keys, and the property reads no field of the step.
+pub(super) fn note_on_dropped_keys(effects: &[Effect]) -> Option<String> {
+    let keys = Vec::from_iter(effects.iter().filter(|effect| effect.drops_key).map(|it| it.text.object.as_str()));
+    if keys.len() < 2 || !effects[0].drops_key || effects.iter().any(|effect| effect.relevance == Relevance::Named) {
+        return None;
+    }
+
+    let (named, others) = keys.split_at(keys.len().min(KEYS_MAX));
+    let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+    Some(format!("removes {}{more}", named.join(", ")))
 }
 
 fn saving(change: &Change) -> &'static str {

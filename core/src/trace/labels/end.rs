@@ -1,6 +1,7 @@
 //! What a model declares about the end of a run.
 
 use super::restarts::{RestartedTimer, restarted_timers};
+use super::waits::{steps_among, steps_from, waits};
 use crate::engine::Path;
 use crate::refusal::Breakdown;
 use crate::running::quietly;
@@ -67,8 +68,12 @@ impl End {
         };
         let waits = match standstill {
             // Idle steps may still move a task.
-            Some(states) if trace.kind == PropertyKind::NoDeadlock => waits(system, &with_idle_steps(system, states)),
-            Some(states) => waits(system, states),
+            Some(states) if trace.kind == PropertyKind::NoDeadlock => {
+                let states = with_idle_steps(system, states);
+                waits(system, &states, &steps_among(system, &states))
+            }
+            Some(states) if sequel.is_some() => waits(system, states, &steps_among(system, states)),
+            Some(states) => waits(system, states, &steps_from(system, path, first)),
             None => Vec::new(),
         };
         let waiting = standstill.map(|states| waiting(system, states, property_ix)).unwrap_or_default();
@@ -170,26 +175,4 @@ fn waiting(system: &dyn Explain, states: &[Box<[Word]>], property_ix: usize) -> 
     let in_each =
         states.iter().map(|state| system.evidence(state, property_ix).map(|it| it.waiting).unwrap_or_default());
     in_each.reduce(|all, own| all.into_iter().filter(|node| own.contains(node)).collect()).unwrap_or_default()
-}
-
-/// The tasks that are at the same line in all of these states.
-fn waits(system: &dyn Explain, states: &[Box<[Word]>]) -> Vec<(String, ShownTask)> {
-    let mut waits = Vec::new();
-    for (ix, node) in system.snapshot(&states[0]).nodes.iter().enumerate() {
-        let tasks = |state: &[Word]| {
-            system.report_internals().declarations.and_then(|it| it.node(state, ix)).unwrap_or_default().tasks
-        };
-        let mut stuck = tasks(&states[0]);
-        for state in &states[1..] {
-            if stuck.is_empty() {
-                break;
-            }
-            let later = tasks(state);
-            stuck.retain(|task| {
-                later.iter().any(|it| (&it.name, &it.file, it.line) == (&task.name, &task.file, task.line))
-            });
-        }
-        waits.extend(stuck.into_iter().map(|task| (node.name.clone(), task)));
-    }
-    waits
 }

@@ -13,6 +13,7 @@
 //! | `reads` | which changes the property of the run reads |
 //! | `tester` | the histories of stateright's consistency testers |
 //! | `shown`, `end` | states as readers see them; what the model declares about the end of a run |
+//! | `waits` | the tasks that wait forever |
 //! | `starts` | which of several initial states a run has |
 //! | `restarts` | the timers that an event restarts forever |
 //! | `effects`, `phrase` | the effects of a step in words, by importance |
@@ -39,6 +40,7 @@ mod shown;
 pub(super) mod starts;
 mod table;
 mod tester;
+mod waits;
 
 pub use clock::Moment;
 pub use joins::Join;

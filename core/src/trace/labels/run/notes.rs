@@ -17,7 +17,7 @@ use crate::system::{Action, Difference, Labeller, Lane, Meaning, ShowsIn, Snapsh
 use crate::trace::labels::abbreviation::Use;
 use crate::trace::labels::arrivals::arrivals;
 use crate::trace::labels::clock::moments;
-use crate::trace::labels::effects::{Effect, Verb};
+use crate::trace::labels::effects::{Effect, Verb, note_on_dropped_keys};
 use crate::trace::labels::joins::{joins, only_sends, replies};
 use crate::trace::labels::reads::Relevance;
 use crate::trace::labels::records::{Record, Scope};
@@ -301,7 +301,10 @@ impl Labels {
 
         let mut effects = self.ranked(&step, false);
         effects.retain(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
-        Vec::from_iter(self.noteworthy(&effects).into_iter().map(Effect::note)).join(", ")
+
+        // Nothing tells which of the keys that a restart has lost is the one that matters.
+        let lost_keys = matches!(step.action, Action::Restart { .. }).then(|| note_on_dropped_keys(&effects)).flatten();
+        lost_keys.unwrap_or_else(|| Vec::from_iter(self.noteworthy(&effects).into_iter().map(Effect::note)).join(", "))
     }
 
     /// Chooses among ranked effects: all that the property reads, and then the best one if a deviation changes it. If the
