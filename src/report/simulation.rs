@@ -218,9 +218,13 @@ fn numbers(simulation: &Simulation, settings: &WalkSettings, has_bounds: bool) -
     // Walks in other processes come without the names of their bounds.
     let is_cut_early = simulation.walks_cut > 0 && simulation.steps_max < settings.steps_max;
     let bound = if has_bounds || is_cut_early { "a bound of the model or " } else { "" };
+    let repeating = match simulation.walks_repeating {
+        0 => String::new(),
+        walks => format!(", {} ended for doing nothing new", count(walks)),
+    };
     let more = if covered.states_are_more { "at least " } else { "" };
     let mut text = format!(
-        "  {} (strategy {}, seed {}): {ended}\n  {}, at most {} in one walk; {} at rest, {} cut at {bound}{}\n  covered: {more}{}, {}; new in the last {}: {}, {}\n",
+        "  {} (strategy {}, seed {}): {ended}\n  {}, at most {} in one walk; {} at rest, {} cut at {bound}{}{repeating}\n  covered: {more}{}, {}; new in the last {}: {}, {}\n",
         counted(*walks, "walk"),
         settings.strategy.word(),
         settings.seed,
@@ -326,6 +330,7 @@ struct WalkedRow<'a> {
     walks: u64,
     walks_at_rest: u64,
     walks_cut: u64,
+    walks_repeating: u64,
     steps: u64,
     longest_steps: u32,
     actions: IndexMap<&'static str, u64>,
@@ -414,6 +419,7 @@ fn walked_row(walked: &Walked) -> WalkedRow<'_> {
         walks: simulation.walks,
         walks_at_rest: simulation.walks_at_rest,
         walks_cut: simulation.walks_cut,
+        walks_repeating: simulation.walks_repeating,
         steps: simulation.steps,
         longest_steps: simulation.steps_max,
         actions: StepKind::BASIC.into_iter().zip(simulation.actions).map(|(kind, n)| (kind.word(), n)).collect(),

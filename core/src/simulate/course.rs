@@ -5,6 +5,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::coverage::Coverage;
 use super::endless::Endless;
+use super::novelty::Novelty;
 use super::settings::{Quantity, WalkSettings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
@@ -68,6 +69,8 @@ pub(super) enum End {
     Violation,
     /// It reached [`WalkSettings::steps_max`], or only a step beyond a bound of the model can follow.
     Cut,
+    /// It has done [nothing new](super::novelty) for long.
+    Repeating,
     /// The memory is full. The walk does not count, because its seed would repeat it with more steps.
     Abandoned,
 }
@@ -100,6 +103,8 @@ pub(super) struct WalkContext<'a> {
     pub(super) seen: &'a Coverage,
     /// The expected length of a run.
     pub(super) steps_expected: u32,
+    /// Whether a walk [avoids repeating itself](super::novelty).
+    pub(super) seeks_novelty: bool,
     pub(super) fairness: FairnessOverride,
     pub(super) memory: &'a Meter,
     /// How far a round may exceed the limit of `memory`.
@@ -111,6 +116,8 @@ struct Walker<'a> {
     state: Box<[Word]>,
     course: Course,
     found: PropertySet,
+    /// `None` if the walk may repeat itself.
+    novelty: Option<Novelty>,
     /// The running total of each observable, indexed like [`WalkSettings::quantities`].
     counted: Vec<f64>,
 }
@@ -135,6 +142,7 @@ impl WalkContext<'_> {
             state: start,
             course,
             found: PropertySet::EMPTY,
+            novelty: self.seeks_novelty.then(Novelty::default),
             counted: vec![0.0; self.settings.quantities.len()],
         };
         walker.arrive(true);
@@ -147,7 +155,7 @@ impl WalkContext<'_> {
 
 impl Walker<'_> {
     fn go(&mut self, rng: &mut WalkRng) {
-        let WalkContext { system, settings, groups, seen, steps_expected, fairness, memory, spare_bytes } =
+        let WalkContext { system, settings, groups, seen, steps_expected, fairness, memory, spare_bytes, .. } =
             self.context;
         let mut endless = (!groups.endless.is_empty()).then(|| Endless::new(system, fairness));
         let mut chooser = Chooser::new(&settings.strategy, steps_expected, seen, rng);
@@ -190,7 +198,14 @@ impl Walker<'_> {
             if step > settings.steps_max as usize {
                 return;
             }
-            let choice = chooser.choose(step, &successors, &labels, &self.course.seen, rng);
+            if self.novelty.as_ref().is_some_and(Novelty::is_exhausted) {
+                self.course.end = End::Repeating;
+                return;
+            }
+
+            let own = &self.course.seen;
+            let way_out = self.novelty.as_ref().and_then(|novelty| novelty.way_out(&labels, own, rng));
+            let choice = way_out.or_else(|| chooser.choose(step, &successors, &labels, own, rng));
             // Steps of weight 0 never happen.
             let Some(index) = choice else {
                 self.course.end = End::AtRest;
@@ -212,7 +227,10 @@ impl Walker<'_> {
         successor.apply(&mut self.state);
         self.course.steps.push(index as u32);
         self.course.actions[successor.kind.basic_ix()] += 1;
-        self.course.seen.take(label.local, 1);
+        let is_first = self.course.seen.take(label.local, 1);
+        if let Some(novelty) = &mut self.novelty {
+            novelty.note(&successor, is_first, &self.state);
+        }
         self.course.threads.insert(label.thread);
         if let Some(before) = before {
             let found = self.context.system.step_findings(&before, &self.state, open);

@@ -20,6 +20,7 @@
 //! | `priority` | PCT, and its bound |
 //! | `burst` | walks in bursts |
 //! | `course` | a single walk |
+//! | `novelty` | whether it only repeats a round |
 //! | `endless` | deadlocks and liveness on a walk |
 //! | `coverage` | the states and local transitions that were seen |
 //! | `rounds` | parallel walks, and how their results are combined |
@@ -31,6 +32,7 @@ mod course;
 mod coverage;
 mod endless;
 mod estimate;
+mod novelty;
 mod priority;
 mod rounds;
 mod settings;

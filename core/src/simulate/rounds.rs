@@ -25,6 +25,8 @@ use crate::system::{Explain, FairnessOverride, ObservableKind, PropertySet};
 /// last walk of a round.
 const ROUND_WALKS_MIN: u64 = 16;
 const ROUND_WALKS_MAX: u64 = 256;
+/// Walks that can continue in a new system do so when their tables have this size. Few later walks would use those entries.
+const TABLE_BYTES_MAX: usize = 128 << 20;
 /// Uniform walks that measure the expected length of a run.
 const PILOT_WALKS: u32 = 16;
 /// Violations that are kept with their paths.
@@ -38,6 +40,10 @@ pub struct WalkPlan<'a> {
     settings: &'a WalkSettings,
     limits: Limits,
     spare_bytes: u64,
+    /// Whether the caller continues in a new system after [`Stopped::Memory`].
+    can_continue: bool,
+    /// Whether a walk [avoids repeating itself](super::novelty).
+    seeks_novelty: bool,
     judged: PropertySet,
     fairness: FairnessOverride,
 }
@@ -49,6 +55,9 @@ impl<'a> WalkPlan<'a> {
             settings,
             limits: Limits::default(),
             spare_bytes: 0,
+            can_continue: false,
+            // The other strategies promise a distribution of the steps, and an estimate needs whole runs.
+            seeks_novelty: settings.strategy == WalkStrategy::Mixed && settings.quantities.is_empty(),
             judged: PropertySet::EMPTY,
             fairness: FairnessOverride::default(),
         }
@@ -60,12 +69,18 @@ impl<'a> WalkPlan<'a> {
         Self { limits, ..self }
     }
 
-    /// Ends the run after the round that fills half of the memory. Only the whole limit ends a round early.
+    /// Ends the run after the round that fills half of the memory, or makes the tables large. The caller can continue in a
+    /// new system. Only the whole limit ends a round early.
     #[doc(hidden)]
     #[must_use]
     pub fn until_half_of_memory(self) -> Self {
         let half = self.limits.memory_bytes.map(|bytes| bytes / 2);
-        Self { limits: Limits { memory_bytes: half, ..self.limits }, spare_bytes: half.unwrap_or(0), ..self }
+        Self {
+            limits: Limits { memory_bytes: half, ..self.limits },
+            spare_bytes: half.unwrap_or(0),
+            can_continue: true,
+            ..self
+        }
     }
 
     /// Also evaluates these liveness properties: where fairness lets a walk stop, and on the loop when it repeats a
@@ -73,6 +88,11 @@ impl<'a> WalkPlan<'a> {
     #[must_use]
     pub fn judging(self, properties: PropertySet, fairness: FairnessOverride) -> Self {
         Self { judged: properties, fairness, ..self }
+    }
+
+    /// Lets each walk follow its strategy, even where it does nothing new.
+    pub(super) fn with_repeated_rounds(self) -> Self {
+        Self { seeks_novelty: false, ..self }
     }
 
     /// Takes the walks.
@@ -109,6 +129,8 @@ struct Run<'a> {
     fairness: FairnessOverride,
     memory: Meter,
     spare_bytes: u64,
+    can_continue: bool,
+    seeks_novelty: bool,
     groups: PropertyGroups,
     started: Instant,
     steps_expected: u32,
@@ -123,12 +145,13 @@ struct Run<'a> {
 
 impl<'a> Run<'a> {
     fn new(system: &'a dyn Explain, plan: WalkPlan<'a>) -> Self {
-        let WalkPlan { settings, limits, spare_bytes, judged, fairness } = plan;
+        let WalkPlan { settings, limits, spare_bytes, can_continue, seeks_novelty, judged, fairness } = plan;
         let result = Simulation {
             stopped: Stopped::Count,
             walks: 0,
             walks_at_rest: 0,
             walks_cut: 0,
+            walks_repeating: 0,
             steps: 0,
             steps_max: 0,
             actions: Default::default(),
@@ -148,6 +171,8 @@ impl<'a> Run<'a> {
             fairness,
             memory: Meter::start(limits.memory_bytes),
             spare_bytes,
+            can_continue,
+            seeks_novelty,
             groups: PropertyGroups::of(system, judged),
             started: Instant::now(),
             steps_expected: settings.steps_max,
@@ -180,6 +205,7 @@ impl<'a> Run<'a> {
             groups: self.groups,
             seen: &self.seen,
             steps_expected: self.steps_expected,
+            seeks_novelty: self.seeks_novelty,
             fairness: self.fairness,
             memory: &self.memory,
             spare_bytes: self.spare_bytes,
@@ -237,9 +263,17 @@ impl<'a> Run<'a> {
         } else if self.memory.is_exhausted() || self.limits.memory_bytes.is_some_and(|most| self.bytes() as u64 > most)
         {
             Some(Stopped::Memory)
+        } else if self.settings.time_max.is_some_and(|most| self.started.elapsed() > most) {
+            Some(Stopped::Time)
         } else {
-            self.settings.time_max.is_some_and(|most| self.started.elapsed() > most).then_some(Stopped::Time)
+            self.should_start_afresh().then_some(Stopped::Memory)
         }
+    }
+
+    /// Whether the walks that are left should get empty tables. These must have served enough walks to be worth filling.
+    fn should_start_afresh(&self) -> bool {
+        let is_midway = (ROUND_WALKS_MAX..self.settings.walks_max).contains(&self.result.walks);
+        self.can_continue && is_midway && self.system.internals().usage.table_bytes() > TABLE_BYTES_MAX
     }
 
     /// A lower bound on the memory used, in bytes.
@@ -270,6 +304,7 @@ impl<'a> Run<'a> {
         result.walks += 1;
         result.walks_at_rest += u64::from(course.end == End::AtRest);
         result.walks_cut += u64::from(course.end == End::Cut);
+        result.walks_repeating += u64::from(course.end == End::Repeating);
         result.steps += course.steps.len() as u64;
         result.steps_max = result.steps_max.max(course.steps.len() as u32);
         result.actions.iter_mut().zip(course.actions).for_each(|(sum, count)| *sum += count);

@@ -75,7 +75,8 @@ pub enum WalkStrategy {
     /// One step of one node, and then what it causes among some of the nodes; and so on. It finds bugs that need
     /// several rounds of a protocol.
     Bursts,
-    /// Each walk draws its strategy: bursts for half of them, and otherwise uniform, weighted, or PCT.
+    /// Each walk draws its strategy: bursts for half of them, and otherwise uniform, weighted, or PCT. Unless it
+    /// estimates something, a walk that only repeats a round takes another step, or ends.
     Mixed,
 }
 
@@ -199,6 +200,8 @@ pub struct Simulation {
     pub walks_at_rest: u64,
     /// Walks that were truncated at [`WalkSettings::steps_max`].
     pub walks_cut: u64,
+    /// Walks that were ended because they did nothing new any more.
+    pub walks_repeating: u64,
     /// Steps of all walks together.
     pub steps: u64,
     /// Steps of the longest walk.

@@ -49,6 +49,9 @@ pub struct Tally {
     walks: u64,
     walks_at_rest: u64,
     walks_cut: u64,
+    /// `None` in a stored range of a release whose walks could repeat a round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    walks_repeating: Option<u64>,
     steps: u64,
     steps_max: u32,
     actions: [u64; StepKind::BASIC.len()],
@@ -72,6 +75,7 @@ impl Tally {
             walks,
             walks_at_rest,
             walks_cut,
+            walks_repeating: Some(simulation.walks_repeating),
             steps,
             steps_max,
             actions,
@@ -101,6 +105,10 @@ pub fn combine(system: &dyn Explain, walks: WalkPlan<'_>, tallies: &[Tally]) -> 
             findings.push((property_ix, walk));
         }
     }
+    // A finding is stored as the number of its walk, so that must be taken by the same rules again.
+    let has_former_walks = tallies.iter().any(|tally| tally.walks_repeating.is_none());
+    let walks = if has_former_walks { walks.with_repeated_rounds() } else { walks };
+
     let sum = |count: &dyn Fn(&Tally) -> u64| tallies.iter().map(count).fold(0, u64::saturating_add);
     let widest = tallies.iter().max_by_key(|tally| tally.covered.states)?;
     Some(Simulation {
@@ -108,6 +116,7 @@ pub fn combine(system: &dyn Explain, walks: WalkPlan<'_>, tallies: &[Tally]) -> 
         walks: sum(&|tally| tally.walks),
         walks_at_rest: sum(&|tally| tally.walks_at_rest),
         walks_cut: sum(&|tally| tally.walks_cut),
+        walks_repeating: sum(&|tally| tally.walks_repeating.unwrap_or_default()),
         steps: sum(&|tally| tally.steps),
         steps_max: tallies.iter().map(|tally| tally.steps_max).max()?,
         actions: std::array::from_fn(|ix| sum(&|tally| tally.actions[ix])),

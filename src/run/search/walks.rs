@@ -120,7 +120,7 @@ pub(crate) fn walks_of<'a>(check: &CheckRequest, settings: &'a WalkSettings) -> 
 /// Takes the walks of a check, and returns the system that their paths belong to.
 ///
 /// Walks fill the tables of a system without end. If they depend on nothing but their numbers, they continue in a new
-/// system whenever the tables reach half of the memory.
+/// system whenever the tables are large, or reach half of the memory.
 pub(crate) fn take_walks(
     check: &CheckRequest,
     entry: &dyn Entry,
