@@ -38,20 +38,47 @@ pub fn agree<P: Protocol>(
             // A Zeno run leaves no findings, so only the counts can be compared.
             return compare(&Census { nearest: Vec::new(), ..expected.clone() }, &found).map(|()| expected);
         }
-        // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others. It also has only the steps
-        // of the first search, so it lacks the runs in which an ignored message is gone.
         for (ix, card) in cluster.properties().iter().enumerate() {
-            let is_found_further = !std::ptr::eq(found.deciding(ix), found.first());
-            let is_beyond_reference = card.kind == PropertyKind::NoDeadlock || is_found_further;
-            if is_beyond_reference && expected.nearest.get(ix).is_some_and(Option::is_none) {
-                found.findings_mut()[ix] = None;
+            let is_beyond_reference = expected.nearest.get(ix).is_some_and(Option::is_none);
+            let Some(finding) = found.findings()[ix].as_ref().filter(|_| is_beyond_reference) else { continue };
+
+            if let Some(further) = &found.deciding(ix).system {
+                confirm_further(protocol(), &**further, finding, ix)?;
+            } else if card.kind != PropertyKind::NoDeadlock {
+                continue;
             }
+            // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others.
+            found.findings_mut()[ix] = None;
         }
         compare(&expected, &found)?;
         replays.push(replay_findings(&cluster, &found)?);
     }
     same("paths with two threads", &replays[0], &replays[1])?;
     Ok(expected)
+}
+
+/// Replays the finding of a further search on a reference with the rules of that search. The reference of the first search
+/// lacks its run, such as one in which an ignored message is gone.
+fn confirm_further<P: Protocol>(
+    protocol: P,
+    further: &dyn Explain,
+    finding: &Finding,
+    property_ix: usize,
+) -> Result<(), String> {
+    let path = finding.path.as_ref().ok_or("no path to the finding of a further search")?;
+    let reference = Reference::new(protocol, further.instantiated().ok_or("it is no cluster")?.environment());
+
+    // Steps can look alike, so the replay follows all that fit.
+    let mut worlds = IndexSet::<_>::from_iter(reference.init_states());
+    for action in walk(further, path, property_ix)? {
+        let steps = worlds.iter().flat_map(|world| reference.steps(world));
+        worlds = steps.filter(|(taken, _)| *taken == action).map(|(_, next)| next).collect();
+        same(&format!("the reference has the step {action}"), &true, &!worlds.is_empty())?;
+    }
+
+    let property = &P::properties()[property_ix];
+    let is_found = worlds.iter().any(|world| reference.holds(&property.condition, world));
+    same(&format!("the reference finds `{}` after the further run", property.card.name), &true, &is_found)
 }
 
 /// Replays the path to each finding and returns its actions.
