@@ -12,9 +12,11 @@ mod defaults;
 mod derived;
 mod disks;
 mod each;
+mod endless;
 #[allow(dead_code, reason = "its `main`")]
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;
+mod given;
 mod histories;
 mod kafka;
 mod names;
@@ -33,6 +35,7 @@ mod scenarios;
 mod shared;
 mod shortcuts;
 mod stalled;
+mod symmetric;
 mod twins;
 mod unread_facts;
 mod long {
