@@ -73,6 +73,17 @@ class NothingTested(Specs):
             self.quorate(f"check {target}", 0, "warning: pays-once is not tested")
             self.quorate(f"check {target} --property pays-once,cheap", 3, "error: pays-once is not tested")
 
+    def test_a_property_that_a_spec_names_must_be_tested(self):
+        cheap = "    @always\n    def cheap():\n        return till.cents < 2\n"
+        self.model(UNRECORDED.replace("RECORD", "pass") + cheap)
+        for keys in 'expect.pays-once = "holds"', 'properties = ["pays-once", "cheap"]':
+            self.spec(keys)
+            self.quorate("check spec.toml", 3, "error: pays-once is not tested")
+            self.spec(f'{keys}\nnot_tested.pays-once = "nobody pays"')
+            self.quorate("check spec.toml", 0)
+        self.spec('expect.cheap = "holds"')
+        self.quorate("check spec.toml", 0, "warning: pays-once is not tested")
+
     def test_a_merge_judges_its_shares_in_the_same_way(self):
         self.model(UNRECORDED.replace("RECORD", "pass"))
         self.spec()

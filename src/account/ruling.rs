@@ -12,7 +12,7 @@
 //! | the caveat says | unless |
 //! |---|---|
 //! | a proof rests on something that quorate chose or only tested | the check asks for that reduction |
-//! | a selected property is not tested, or no property is | `not_tested` of the spec gives a reason |
+//! | a property is not tested that is selected or expected to hold, or no property is | `not_tested` of the spec gives a reason |
 //! | the deviations never acted | the same |
 //! | the model has no property | `handlers-behave` is named, or the check compares locked counts |
 //! | the chosen search cannot decide a property | the check expects that |
@@ -46,24 +46,28 @@ impl<'a> Claims<'a> {
         let check = &checked.check;
         // No property is tested if the deviations never acted. That caveat speaks for all of them.
         let has_idle_deviations = outcome.caveats.iter().any(|caveat| caveat.kind == Kind::NeverActed);
-        let requires_each = !has_idle_deviations && (!check.selected.is_empty() || checked.tests_nothing());
+        let requires_each = !check.selected.is_empty() || checked.tests_nothing();
         Self {
             check,
             passes: checked.exit_of_verdicts() == Exit::Expected,
             has_proof: (0..outcome.properties.len()).any(|ix| is_wanted_proof(check, outcome, ix)),
-            required: if requires_each { own_claims(&outcome.properties) } else { Vec::new() },
+            required: if has_idle_deviations {
+                Vec::new()
+            } else {
+                required(check, &outcome.properties, requires_each)
+            },
         }
     }
 
     pub(super) fn of_walks(result: &'a WalkResult) -> Self {
-        let claims = result.walked.as_ref().map(|walked| own_claims(&walked.properties)).unwrap_or_default();
+        let cards = result.walked.as_ref().map_or(&[][..], |walked| &walked.properties);
         let is_untested = |name: &&str| result.caveats.iter().any(|it| it.subject.property() == Some(name));
-        let requires_each = !result.check.selected.is_empty() || claims.iter().all(is_untested);
+        let requires_each = !result.check.selected.is_empty() || own_claims(cards).iter().all(is_untested);
         Self {
             check: &result.check,
             passes: result.exit() == Exit::Expected,
             has_proof: false,
-            required: if requires_each { claims } else { Vec::new() },
+            required: required(&result.check, cards, requires_each),
         }
     }
 
@@ -119,6 +123,18 @@ fn is_wanted_proof(check: &CheckRequest, outcome: &CheckOutcome, property_ix: us
     is_wanted && check.includes(&outcome.properties[property_ix].name)
 }
 
+/// The properties that a check must have tested: each one, or else those of which its spec says by name that they hold.
+fn required<'c>(check: &CheckRequest, cards: &'c [PropertyCard], requires_each: bool) -> Vec<&'c str> {
+    let is_claimed = |name: &str| {
+        let mut named = cards.iter().filter(|card| card.name == name && check.named_in_expect.contains(&card.name));
+        named.any(|card| check.expected(card) == Expected::Holds)
+    };
+
+    let mut names = own_claims(cards);
+    names.retain(|name| requires_each || is_claimed(name));
+    names
+}
+
 /// The names of the model's own properties, without its witnesses.
 fn own_claims(cards: &[PropertyCard]) -> Vec<&str> {
     let claims = cards.iter().filter(|card| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE);
@@ -129,9 +145,7 @@ fn own_claims(cards: &[PropertyCard]) -> Vec<&str> {
 fn asks_for_reduction(check: &CheckRequest, kind: Kind) -> bool {
     match kind {
         Kind::DeclaredSymmetry => check.reductions.symmetry,
-        Kind::DeclaredReads | Kind::NamedFacts | Kind::UnreadNetwork => {
-            matches!(check.method, Some(Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend))
-        }
+        Kind::DeclaredReads | Kind::NamedFacts | Kind::UnreadNetwork => check.method.is_some_and(Method::is_reduction),
         _ => false,
     }
 }

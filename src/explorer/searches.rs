@@ -534,7 +534,7 @@ impl Progress for Reporter<'_> {
         status.elapsed_us = statistics.elapsed_us;
         status.activity = Some(match method {
             Method::Walks => format!("random walks: {}", counted(statistics.generated, "step")),
-            _ => format!("{} search: {}", method.word(), counted(statistics.distinct, "state")),
+            _ => format!("trying a proof: {}", counted(statistics.distinct, "state")),
         });
     }
 

@@ -292,17 +292,20 @@ impl Selection {
             selected
         };
         for check in &mut checks {
-            check.lock.take_if(|_| self.purpose == Purpose::Locks);
+            let former_lock = check.lock.take_if(|_| self.purpose == Purpose::Locks);
+            // The search of any other check may have no end, which only `auto` finds out.
+            let is_countable = former_lock.is_some() || check.expect.keys().any(|name| check.expects_violation(name));
             match self.method {
                 _ if check.scenario.is_some() => {}
-                Some(
-                    method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend | Method::Walks),
-                ) => {
+                Some(method) if method.is_reduction() || method == Method::Walks => {
                     check.loosen();
                     check.method = Some(method);
                 }
                 Some(method) => check.method = Some(method),
-                None if self.purpose == Purpose::Locks && check.method.is_none_or(|method| method == Method::Auto) => {
+                None if self.purpose == Purpose::Locks
+                    && is_countable
+                    && check.method.is_none_or(|method| method == Method::Auto) =>
+                {
                     check.method = Some(Method::Full);
                 }
                 None => {}

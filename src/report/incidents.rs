@@ -117,5 +117,5 @@ fn verdicts(outcome: &CheckOutcome, broken: &[&str]) -> String {
         text += &format!("  {} {verdict}\n", card.name);
     }
     let extent = super::searches::extent(outcome);
-    text + &format!("  {}; {extent}\n", counted(outcome.decisions.statistics().distinct, "state"))
+    text + &format!("  {}; {extent}\n", counted(outcome.state_count(), "state"))
 }

@@ -15,11 +15,13 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
         (Verdict::Holds | Verdict::Unreachable, Method::Commuting) => ", by the commuting search",
         (Verdict::Holds | Verdict::Unreachable, Method::Decoupled) => ", by the decoupled search",
         (Verdict::Holds | Verdict::Unreachable, Method::Resend) => ", by the resend search",
+        (Verdict::Holds | Verdict::Unreachable, Method::Symmetric) => ", by the symmetric search",
         (Verdict::Holds | Verdict::Unreachable, _) => "",
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
         (_, Method::Commuting) => ", found by the commuting search; a shorter run may exist",
         (_, Method::Decoupled) => ", found by the decoupled search; a shorter run may exist",
         (_, Method::Resend) => ", found by the resend search; a shorter run may exist",
+        (_, Method::Symmetric) => ", found by the symmetric search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
         (_, Method::Scenario) => ", found along the scenario; a shorter run may exist",
         _ => doubt_about_length(outcome, property_ix),
@@ -41,12 +43,8 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
     let open = || (0..outcome.properties.len()).filter(|ix| matches!(outcome.verdict(*ix), Verdict::Undecided(_)));
     let is_further_search_cut = open().any(|ix| matches!(outcome.decisions.deciding(ix).ended, Ended::Cut(_)));
     match (outcome.decisions.first().ended, outcome.decisions.first().method) {
-        (Ended::Complete, Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend) => {
-            "the search is complete".to_owned()
-        }
-        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend) => {
-            "the search gave up".to_owned()
-        }
+        (Ended::Complete, method) if method.is_reduction() => "the search is complete".to_owned(),
+        (Ended::Cut(StopReason::Reduced), method) if method.is_reduction() => "the search gave up".to_owned(),
         (Ended::Complete | Ended::Stopped, _) if outcome.decisions.unaccepted().is_some() => {
             "the search without the declaration is incomplete".to_owned()
         }
@@ -89,7 +87,10 @@ pub(super) fn numbers(outcome: &CheckOutcome, width: usize) -> String {
 /// or the first search is not the full one.
 pub(super) fn brief_numbers(outcome: &CheckOutcome, width: usize) -> Option<String> {
     let first = outcome.decisions.first();
-    let states = counted(first.statistics.distinct, "distinct state");
+    let states = match outcome.states_of_proofs() {
+        Some(count) => format!("{} in the proof", counted(count, "state")),
+        None => counted(first.statistics.distinct, "distinct state"),
+    };
     let ended = extent(outcome);
 
     let fits = format!("  {states}, 00.00 s; {ended}").len() <= width;
@@ -122,7 +123,7 @@ fn counts(search: &SearchRun) -> Option<String> {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }
-        method @ (Method::Commuting | Method::Decoupled | Method::Resend | Method::Scenario) => {
+        method @ (Method::Commuting | Method::Decoupled | Method::Resend | Method::Symmetric | Method::Scenario) => {
             Some(format!("{} search: {}, {}", method.word(), counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),

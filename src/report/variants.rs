@@ -87,7 +87,7 @@ fn limit(variant: &TriedDeviation<'_>) -> Option<String> {
 }
 
 fn states(outcome: &CheckOutcome) -> String {
-    format!(", {}", counted(outcome.decisions.statistics().distinct, "state"))
+    format!(", {}", counted(outcome.state_count(), "state"))
 }
 
 #[derive(Serialize)]

@@ -11,9 +11,11 @@ mod counter;
 mod defaults;
 mod derived;
 mod each;
+mod endless;
 #[allow(dead_code, reason = "its `main`")]
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;
+mod given;
 mod histories;
 mod kafka;
 mod names;
@@ -31,6 +33,7 @@ mod scenarios;
 mod shared;
 mod shortcuts;
 mod stalled;
+mod symmetric;
 mod twins;
 mod unread_facts;
 mod long {

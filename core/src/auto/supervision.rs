@@ -17,7 +17,7 @@ use super::task::{ConfirmedPaths, Task};
 use crate::cluster::PassedOrbits;
 use crate::engine::{Activity, Method, Path, Statistics, StopReason, StopWhen};
 use crate::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
-use crate::system::{PropertySet, built_in_ix};
+use crate::system::{Explain, PropertySet, built_in_ix};
 use crate::{parallel, running};
 
 /// What a reduction has achieved in all of its subsystems, by the indices of the check.
@@ -277,13 +277,13 @@ impl Supervisor for SubsystemSupervisor<'_, '_> {
         self.run.task.confirm(self.subsystem, property_ix, &path, &mut self.run.standing.found)
     }
 
-    fn cleared(&mut self, properties: PropertySet, proof: &Proof) -> Result<(), StopReason> {
+    fn cleared(&mut self, properties: PropertySet, proof: &Proof, searched: &dyn Explain) -> Result<(), StopReason> {
         self.verify_subsystem()?;
         let proved = self.give_up_undeclared(properties);
         let proved = self.without_premature_built_in(proved);
 
         let standing = &mut self.run.standing;
-        standing.coverage.add(self.run.task.coverage_of(self.subsystem, proved, proof));
+        standing.coverage.add(self.run.task.coverage_of(searched, proved, proof));
         standing.may_starve |= proof.may_starve;
         standing.proof.cleared = standing.proof.cleared.union(self.subsystem.in_check(proved));
         self.run.task.show_proved(standing.proof.cleared);

@@ -332,9 +332,9 @@ impl Task<'_> {
         is_real.then_some(replayed)
     }
 
-    /// The coverage of a proof of the `cleared` properties, which have the indices of the subsystem.
-    pub(super) fn coverage_of(&self, subsystem: &PropertySubsystem, cleared: PropertySet, proof: &Proof) -> Coverage {
-        Coverage::of_proof(subsystem.system(), cleared, proof, self.model.is_compared)
+    /// The coverage of a proof of the `cleared` properties, which have the indices of the `searched` system.
+    pub(super) fn coverage_of(&self, searched: &dyn Explain, cleared: PropertySet, proof: &Proof) -> Coverage {
+        Coverage::of_proof(searched, cleared, proof, self.model.is_compared)
     }
 
     /// Adds the coverage of a search whose proofs of the `cleared` properties are the verdicts of the check. A caveat

@@ -6,7 +6,7 @@ use super::census::Levels;
 use super::judge::Judge;
 use super::measures::Measures;
 use super::nodes::NodeGraphs;
-use super::rules::{Messages, Rules};
+use super::rules::{Merged, Messages, Rules};
 use super::stepping::Stepper;
 use super::steps::Steps;
 use super::verify::{PassedOrbits, Twins};
@@ -55,7 +55,26 @@ impl AnyCluster {
         reductions: Reductions,
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
-        let rules = Rules::new(behaviour.outline(), environment, reductions, tracked)?;
+        let merged = Merged::as_declared(behaviour.outline(), reductions)?;
+        let rules = Rules::new(behaviour.outline(), environment, merged, tracked)?;
+        Self::with_rules(behaviour, rules)
+    }
+
+    /// A new cluster of the same behaviour. The environment must have the same assumptions.
+    ///
+    /// # Errors
+    /// As [`new`](Self::new).
+    pub(super) fn variant(
+        &self,
+        environment: &Environment,
+        merged: Merged,
+        tracked: Option<Messages>,
+    ) -> Result<Self, String> {
+        let rules = Rules::new(self.behaviour().outline(), environment, merged, tracked)?;
+        Self::with_rules(Arc::clone(self.steps.graphs().behaviour()), rules)
+    }
+
+    fn with_rules(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Result<Self, String> {
         let measures = Measures::new(&behaviour.outline().observables, rules.node_count());
         let graphs = NodeGraphs::new(behaviour, rules);
         if graphs.rules().group().is_some_and(|group| !graphs.channels().are_symmetric(&**graphs.behaviour(), group)) {
@@ -85,7 +104,7 @@ impl AnyCluster {
         if self.behaviour().is_dynamic() || self.actors().is_some() || graphs.exchanges().is_empty() {
             return None;
         }
-        let rules = Rules::new(self.behaviour().outline(), self.environment(), Reductions::NONE, None).ok()?;
+        let rules = Rules::new(self.behaviour().outline(), self.environment(), Merged::default(), None).ok()?;
         Some(PassedOrbits::new(NodeGraphs::new(Arc::clone(graphs.behaviour()), rules)))
     }
 
@@ -110,7 +129,7 @@ impl AnyCluster {
             {
                 None
             }
-            None => Self::new(Arc::clone(self.steps.graphs().behaviour()), environment, Reductions::NONE, None).ok(),
+            None => self.variant(environment, Merged::default(), None).ok(),
         }
     }
 

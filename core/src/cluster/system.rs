@@ -28,6 +28,7 @@ use super::checkpoint::{follows_rules_of, restore, save};
 use super::explain::{action, action_of_step, snapshot};
 use super::judge::vacuity;
 use super::missed::Missed;
+use super::rules::Merged;
 use super::verify::{audit, confirm_reductions};
 use crate::model::{Edition, Environment};
 use crate::running::{caught, quietly};
@@ -182,7 +183,8 @@ impl Confirmation for AnyCluster {
     }
 
     fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.twins.compare_new(self.steps.graphs(), should_continue).is_ok()
+        let graphs = self.steps.graphs();
+        graphs.asymmetry().is_none() && self.twins.compare_new(graphs, should_continue).is_ok()
     }
 
     /// `confirm_path` runs a path on live nodes, so it does not rely on twins. It does rely on symmetry and stale messages.
@@ -330,6 +332,18 @@ impl Instantiated for AnyCluster {
 
     fn in_environment(&self, environment: &Environment) -> Option<Box<dyn Explain>> {
         Some(Box::new(self.in_environment(environment)?))
+    }
+
+    fn quotient(&self, pairs: &[[usize; 2]]) -> Option<Box<dyn Explain>> {
+        // Each cluster of an `ActorModel` derives a renaming of its own.
+        if pairs.is_empty() || self.actors().is_some() {
+            return None;
+        }
+
+        let chains = pairs.chunk_by(|one, next| one[1] == next[0]);
+        let groups = chains.map(|chain| [chain[0][0]].into_iter().chain(chain.iter().map(|pair| pair[1])).collect());
+        let merged = Merged { groups: Some(groups.collect()), drops_stale: false };
+        Some(Box::new(self.variant(self.environment(), merged, None).ok()?))
     }
 
     fn with_former_names(&self) -> Vec<Box<dyn Explain>> {

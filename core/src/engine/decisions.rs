@@ -330,6 +330,12 @@ impl Decisions {
         self.searches[1..].iter().find(|search| search.method == Method::Full)
     }
 
+    /// Whether the full search was stopped, and other searches have verdicts. Its counts then only say how far it had come.
+    pub fn is_overtaken(&self) -> bool {
+        let has_other = self.searches[1..].iter().any(|search| search.method != Method::Full);
+        self.first().method == Method::Full && self.first().ended == Ended::Stopped && has_other
+    }
+
     /// The counts of the first search.
     pub fn statistics(&self) -> &Statistics {
         &self.first().statistics

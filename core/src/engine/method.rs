@@ -23,6 +23,8 @@ pub enum Method {
     Decoupled,
     /// For timers that resend without a bound: the copies of a message are not counted.
     Resend,
+    /// The full search, with one state for all that differ only in the names of nodes. It decides what needs no fairness.
+    Symmetric,
     /// The runs that fit the scenario of a check. It finds violations, and proves nothing. Only a scenario selects it.
     Scenario,
 }
@@ -38,7 +40,13 @@ impl Method {
         ("commuting", Self::Commuting),
         ("decoupled", Self::Decoupled),
         ("resend", Self::Resend),
+        ("symmetric", Self::Symmetric),
     ];
+
+    /// Whether it is one of the searches that prove properties on fewer states than the full one.
+    pub const fn is_reduction(self) -> bool {
+        matches!(self, Self::Reduced | Self::Commuting | Self::Decoupled | Self::Resend | Self::Symmetric)
+    }
 
     /// The keyword used in specs and reports.
     pub const fn word(self) -> &'static str {

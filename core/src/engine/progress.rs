@@ -35,8 +35,8 @@ pub enum Phase {
     /// Visiting states, breadth first.
     #[default]
     Search,
-    /// The [reduced search](super::Method::Reduced). Its statistics count maximal states.
-    Reduced,
+    /// A [reduction](super::Method::is_reduction). Its statistics count the states of its current round.
+    Proving,
     /// [Walks](super::Method::Walks). Their statistics count only steps.
     Walks,
     /// Verifying the reductions.
@@ -51,12 +51,6 @@ pub enum Phase {
     MissedMessages,
     /// Computing counterexamples and their causes.
     Explaining,
-    /// The [commuting search](super::Method::Commuting). Its statistics count the states of its current round.
-    Commuting,
-    /// The [decoupled search](super::Method::Decoupled).
-    Decoupled,
-    /// The [resend search](super::Method::Resend).
-    Resend,
 }
 
 impl Phase {
@@ -64,11 +58,8 @@ impl Phase {
     pub const fn words(self) -> &'static str {
         match self {
             Self::Search => "searching",
-            Self::Reduced => "reduced search",
+            Self::Proving => "trying a proof",
             Self::Walks => "walking",
-            Self::Commuting => "commuting search",
-            Self::Decoupled => "decoupled search",
-            Self::Resend => "resend search",
             Self::Confirming => "confirming reductions",
             Self::Twins => "comparing twins",
             Self::Deadlocks => "checking deadlocks",
@@ -123,12 +114,9 @@ pub trait Progress: Sync {
     #[doc(hidden)]
     fn activity(&self, activity: Activity) {
         self.phase(match activity.method {
-            Method::Auto | Method::Full | Method::Scenario => Phase::Search,
-            Method::Reduced => Phase::Reduced,
-            Method::Commuting => Phase::Commuting,
-            Method::Decoupled => Phase::Decoupled,
-            Method::Resend => Phase::Resend,
             Method::Walks => Phase::Walks,
+            method if method.is_reduction() => Phase::Proving,
+            _ => Phase::Search,
         });
         self.tick(&activity.statistics, activity.queued);
     }

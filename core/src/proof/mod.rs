@@ -24,6 +24,7 @@ pub mod reduced;
 mod reduction;
 mod replay;
 pub mod resend;
+mod symmetric;
 mod vacuity;
 
 pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
@@ -33,8 +34,8 @@ use crate::engine::Method;
 pub use crate::engine::Stage;
 
 /// Every reduction. Where several decide a property, the report names the first. A long check of safety favours it too.
-pub const REDUCTIONS: [&dyn Reduction; 4] =
-    [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled, &resend::Resend];
+pub const REDUCTIONS: [&dyn Reduction; 5] =
+    [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled, &symmetric::Symmetric, &resend::Resend];
 
 impl dyn Reduction {
     /// The reduction with this name. `None` for a search that is no reduction.

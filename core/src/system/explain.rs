@@ -63,6 +63,10 @@ pub trait Instantiated {
     /// A new system of the same protocol and properties in this environment, without reductions.
     fn in_environment(&self, environment: &Environment) -> Option<Box<dyn Explain>>;
 
+    /// A new system with one state for all that these exchanges of neighbours map to each other. The pairs must be in
+    /// ascending order. `None` without pairs, or if they are too many, or change the connections or the cut links.
+    fn quotient(&self, pairs: &[[usize; 2]]) -> Option<Box<dyn Explain>>;
+
     /// The same system with the names that each release wrote into traces, if those may differ.
     fn with_former_names(&self) -> Vec<Box<dyn Explain>>;
 

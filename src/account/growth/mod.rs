@@ -234,10 +234,11 @@ impl GrownInstance {
         let origin = &growth.origins[candidate.origin_ix];
         let check = candidate.check(origin)?;
         let search = match candidate.knowledge(property) {
-            Knowledge::Holds {
-                method: method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend),
-                source,
-            } if growth.candidates[source].instance == candidate.instance => Some(method),
+            Knowledge::Holds { method, source }
+                if method.is_reduction() && growth.candidates[source].instance == candidate.instance =>
+            {
+                Some(method)
+            }
             _ => None,
         };
 

@@ -72,7 +72,7 @@ pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
     }
 
     match (reason, outcome.decisions.first().method) {
-        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)) => {
+        (StopReason::Reduced, method) if method.is_reduction() => {
             format!("the {} search cannot decide it", method.word())
         }
         // Walks always end at a limit, and no higher one would give a proof.

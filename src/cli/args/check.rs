@@ -183,6 +183,8 @@ pub(crate) enum MethodArg {
     Decoupled,
     /// Does not count the copies of a message: for timers that resend without a bound
     Resend,
+    /// One state for all that differ only in the names of nodes; no liveness under fairness
+    Symmetric,
     /// Random walks, which find deep bugs and prove nothing
     Walks,
 }
@@ -196,6 +198,7 @@ impl From<MethodArg> for Method {
             MethodArg::Commuting => Self::Commuting,
             MethodArg::Decoupled => Self::Decoupled,
             MethodArg::Resend => Self::Resend,
+            MethodArg::Symmetric => Self::Symmetric,
             MethodArg::Walks => Self::Walks,
         }
     }

@@ -70,6 +70,9 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }
+    if args.update_lock {
+        runner = runner.counting();
+    }
     note_on_time(&selected.checks).iter().for_each(|sentence| streams.note(sentence));
     for check in selected.checks.iter().filter(|_| is_ad_hoc) {
         note_on_size(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));

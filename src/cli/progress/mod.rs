@@ -97,7 +97,7 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64, grown_bytes: u
         let numbers = match (first.activity(turn), first.phase) {
             (Some(activity), _) => format!("{}, {seconds} s", described(activity, first)),
             (None, Phase::Search) => {
-                format!("full search: {distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
+                format!("{phase}: {distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
             }
             (None, Phase::MissedMessages) => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
             (None, Phase::Liveness) if first.frontier.expanded > 0 => {
@@ -141,16 +141,16 @@ fn with_partial(partial: &str, numbers: String, width: usize, turn: u64) -> Stri
 }
 
 fn described(Activity { method, stage, statistics, queued }: &Activity, live: &Live) -> String {
-    let search = method.word();
+    let proving = Phase::Proving.words();
     let states = counted(statistics.distinct, "state");
     match stage {
         _ if *method == Method::Walks => format!("walking: {} steps", count(statistics.generated)),
         _ if *method == Method::Scenario => format!("scenario: {states}, {} to match", counted(*queued, "line")),
-        Stage::Learning => format!("{search} search: learning the steps of nodes"),
-        Stage::Searching => format!("{search} search: {states}, {} queued", count(*queued)),
-        Stage::Verifying => format!("{search} search: {states}, verifying symmetry"),
+        Stage::Learning => format!("{proving}: learning the steps of nodes"),
+        Stage::Searching => format!("{proving}: {states}, {} queued", count(*queued)),
+        Stage::Verifying => format!("{proving}: {states}, verifying symmetry"),
         Stage::Liveness => {
-            format!("{search} search: {states}, checking liveness: {}", counted(live.liveness_work, "step"))
+            format!("{proving}: {states}, checking liveness: {}", counted(live.liveness_work, "step"))
         }
     }
 }
@@ -273,7 +273,7 @@ mod tests {
         assert!(!reported(&board, 80).contains("copies"));
 
         check.found_pile();
-        assert!(reported(&board, 80).contains("copies pile up; full search"));
+        assert!(reported(&board, 80).contains("copies pile up; searching"));
     }
 
     #[test]
@@ -293,10 +293,10 @@ mod tests {
         (frontier.expanded, frontier.memory_bytes) = (10, 1 << 20);
         first.frontier(frontier);
         first.tick(&statistics, 200);
-        let numbers = "full search: 1,500 distinct, 3,000/s, depth 9 (20% of 50), about 1 s left, 1.0 MiB";
+        let numbers = "searching: 1,500 distinct, 3,000/s, depth 9 (20% of 50), about 1 s left, 1.0 MiB";
         assert_eq!(reported(&board, 120), format!("[0/2] paxos: three acceptors: {numbers}"));
-        assert_eq!(reported(&board, 106), format!("[0/2] paxos: three …: {numbers}"));
-        assert_eq!(reported(&board, 93), format!("[0/2] {numbers}"));
+        assert_eq!(reported(&board, 104), format!("[0/2] paxos: three …: {numbers}"));
+        assert_eq!(reported(&board, 91), format!("[0/2] {numbers}"));
         assert_eq!(reported(&board, 20).chars().count(), 19);
         assert!(line(&board, 120, 7, 0, 3 << 20).unwrap().ends_with("left, 3.0 MiB"));
         first.phase(Phase::Liveness);
@@ -312,10 +312,10 @@ mod tests {
         second.tick(&statistics, 1);
         assert!(
             reported(&board, 143)
-                .starts_with("[0/2] paxos: three acceptors and 1 more: full search: 3,000 distinct, 6,000/s")
+                .starts_with("[0/2] paxos: three acceptors and 1 more: searching: 3,000 distinct, 6,000/s")
         );
         drop(first);
-        assert!(reported(&board, 143).starts_with("[0/2] raft: two servers: full search: 1,500 distinct"));
+        assert!(reported(&board, 143).starts_with("[0/2] raft: two servers: searching: 1,500 distinct"));
     }
 
     #[test]
@@ -328,8 +328,8 @@ mod tests {
         check.proved(&names[..1]);
         check.proved(&names[..2]);
 
-        assert!(reported(&board, 160).contains("2 of 4 proved; open: terminates, learnable; full search"));
-        assert!(reported(&board, 50).starts_with("2 of 4 proved; full search"));
+        assert!(reported(&board, 160).contains("2 of 4 proved; open: terminates, learnable; searching"));
+        assert!(reported(&board, 50).starts_with("2 of 4 proved; searching"));
     }
 
     #[test]
@@ -345,7 +345,7 @@ mod tests {
         }
         assert_eq!(
             line(&board, 99, 70, 0, 0).unwrap(),
-            "raft: five: reduced search: 20 states, verifying symmetry, 70 s"
+            "raft: five: trying a proof: 20 states, verifying symmetry, 70 s"
         );
         assert_eq!(line(&board, 99, 80, 1, 0).unwrap(), "raft: five: walking: 90 steps, 80 s");
     }

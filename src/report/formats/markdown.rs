@@ -128,9 +128,10 @@ fn ending(exit: Exit) -> &'static str {
 fn row(CheckAccount { result: checked, tone, .. }: &CheckAccount<'_>) -> String {
     let numbers = checked.outcome().map(|outcome| {
         let statistics = outcome.decisions.statistics();
-        let states = count(statistics.distinct);
+        let states = count(outcome.state_count());
+        let depth = if outcome.states_of_proofs().is_some() { String::new() } else { statistics.depth.to_string() };
         let time = elapsed(statistics.elapsed_us);
-        format!("{} | {states} | {} | {time}", escaped(&verdicts::found(checked)), statistics.depth)
+        format!("{} | {states} | {depth} | {time}", escaped(&verdicts::found(checked)))
     });
     let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
 

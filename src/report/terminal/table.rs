@@ -8,7 +8,7 @@ use crate::account::{Account, Tone, with_warnings};
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts;
-use crate::run::{CheckConclusion, CheckResult};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::text::visible::{cut, padded, visible, width as width_of};
 
@@ -87,9 +87,10 @@ impl Table {
         let line = match checked.outcome() {
             Some(outcome) => {
                 let statistics = outcome.decisions.statistics();
-                let has_levels = outcome.decisions.first().method == Method::Full;
+                let of_proofs = outcome.states_of_proofs();
+                let has_levels = outcome.decisions.first().method == Method::Full && of_proofs.is_none();
                 let depth = if has_levels { statistics.depth.to_string() } else { String::new() };
-                let states = count(statistics.distinct);
+                let states = count(of_proofs.unwrap_or(statistics.distinct));
                 let numbers = [&states[..], &depth, &elapsed(statistics.elapsed_us)];
                 self.line(&self.label(&checked.check), &verdicts::found(checked), numbers)
             }
@@ -171,8 +172,7 @@ pub(crate) fn total_line(account: &Account<'_>) -> String {
     ];
     let groups = groups.into_iter().filter(|(number, _, _)| *number > 0);
     let groups: Vec<String> = groups.map(|(number, style, word)| paint(style, format!("{number} {word}"))).collect();
-    let states =
-        checks.iter().filter_map(CheckResult::outcome).map(|outcome| outcome.decisions.statistics().distinct).sum();
+    let states = checks.iter().filter_map(CheckResult::outcome).map(CheckOutcome::state_count).sum();
     let states = counted(states, "state");
     let count = counted(checks.len() as u64, "check");
     let warnings = paint(DOUBTFUL, with_warnings(account.warning_count()));

@@ -28,7 +28,7 @@ use crate::run::explain::confirm::faults::steps_after_proof;
 use crate::run::explain::confirm::invariants::of_made_up_states;
 use crate::run::result::{CheckOutcome, is_proved};
 use crate::run::search::vacuity::of_holding_properties;
-use crate::run::search::{Built, Search, add_unexplored_behaviour, step_work, take};
+use crate::run::search::{Built, Search, Tuning, add_unexplored_behaviour, step_work, take};
 use crate::run::trial::{Purpose, RunLimits};
 use crate::spec::Expected;
 
@@ -187,7 +187,7 @@ fn settings_against_other_searches(search: &Search<'_>) -> Vec<&'static str> {
 
     let mut settings = Vec::new();
     if check.method == Some(Method::Full) {
-        settings.push("--search full");
+        settings.push(if search.tuning == Tuning::Counting { "--update-lock" } else { "--search full" });
     }
     settings.extend(check.settings_for_full_search());
     if options.audit {

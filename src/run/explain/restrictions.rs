@@ -16,7 +16,7 @@ use crate::spec::{CheckRequest, Expected};
 pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<String> {
     let mut found = Vec::new();
     if !check.reductions.is_none()
-        && !matches!(check.method, Some(Method::Commuting | Method::Decoupled | Method::Resend))
+        && !matches!(check.method, Some(Method::Commuting | Method::Decoupled | Method::Resend | Method::Symmetric))
         && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
     {
         let cards = system.properties().iter().enumerate();
@@ -53,10 +53,7 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
 /// them.
 pub(in crate::run) fn undecidable(check: &CheckRequest, entry: &dyn Entry, named: &[String]) -> Option<CheckResult> {
     let method = check.method.unwrap_or(Method::Full);
-    if named.is_empty()
-        || check.reductions.is_none()
-            && !matches!(method, Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)
-    {
+    if named.is_empty() || check.reductions.is_none() && !method.is_reduction() {
         return None;
     }
     let system = entry.build_reduced(&check.instance, check.reductions).ok()?;

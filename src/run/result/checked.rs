@@ -366,6 +366,19 @@ impl CheckOutcome {
         (0..self.properties.len()).all(|ix| !matches!(self.verdict(ix), Verdict::Undecided(_)))
     }
 
+    /// The states of the reductions, if these have stopped the full search by deciding all that it had left.
+    pub(crate) fn states_of_proofs(&self) -> Option<u64> {
+        let reductions = self.decisions.searches().iter().filter(|search| search.method.is_reduction());
+        let count: u64 = reductions.map(|search| search.statistics.distinct).sum();
+        let is_proved = self.decisions.is_overtaken() && self.is_decided() && self.violated().next().is_none();
+        (is_proved && count > 0).then_some(count)
+    }
+
+    /// The one number of states that a short report gives.
+    pub(crate) fn state_count(&self) -> u64 {
+        self.states_of_proofs().unwrap_or(self.decisions.statistics().distinct)
+    }
+
     /// Length of the shortest path to the property's finding.
     pub fn steps(&self, property_ix: usize) -> Option<u32> {
         self.decisions.findings()[property_ix].as_ref().map(|finding| finding.depth)

@@ -239,8 +239,7 @@ pub(in crate::run) fn is_proof_despite_reductions(check: &CheckRequest, failure:
     let is_limited = check.limits.states.is_some() || check.limits.depth.is_some();
     let is_proof = matches!(failure, Failure::Decided { verdict: Verdict::Holds, .. });
     let is_harmless = matches!(failure, Failure::Decided { verdict, .. } if *verdict != Verdict::Violated);
-    let names_reduction =
-        matches!(check.method, Some(Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend));
+    let names_reduction = check.method.is_some_and(Method::is_reduction);
     (is_proof && check.reductions.stale_messages || is_harmless && names_reduction) && !is_limited
 }
 
@@ -264,11 +263,11 @@ fn count_moved(lock: Option<Lock>, decisions: &Decisions) -> Option<Failure> {
 }
 
 /// The counts of a search, if they are reproducible: it completed, stopped early at the end of a level, or reached its
-/// depth limit. Other limits stop it in the middle of a level.
+/// depth limit. Other limits stop it in the middle of a level, and other searches whenever they happen to end.
 pub(crate) fn lockable_counts(decisions: &Decisions) -> Option<Lock> {
     let statistics = decisions.statistics();
     match decisions.first().ended {
-        _ if decisions.first().method != Method::Full => None,
+        _ if decisions.first().method != Method::Full || decisions.is_overtaken() => None,
         Ended::Complete | Ended::Stopped | Ended::Cut(StopReason::Depth) => {
             Some(Lock { states: statistics.distinct, depth: statistics.depth })
         }

@@ -40,6 +40,18 @@ fn counts(checked: &CheckResult) -> Option<Counted> {
     Some(Counted { name, cell, lock })
 }
 
+fn why_not_counted(checked: &CheckResult) -> &'static str {
+    match checked.outcome().filter(|outcome| outcome.failures.is_empty()) {
+        None => "is not as expected",
+        // Only a pile starts the other searches of such a run.
+        Some(outcome) if outcome.decisions.is_overtaken() => {
+            "seems to have no finite count, because the copies of a message pile up. If they have a bound, add \
+             `search = \"full\"`"
+        }
+        Some(_) => "has no exact counts, which need a full search that ends by itself or at a depth",
+    }
+}
+
 /// Writes the locks of one spec. It is read again, because the run may have taken hours. Encoding and line endings are
 /// preserved.
 fn write_file(
@@ -62,10 +74,7 @@ fn write_file(
                 continue;
             }
             Some(_) => "was edited during the run",
-            None if checked.outcome().is_some_and(|outcome| outcome.failures.is_empty()) => {
-                "has no exact counts, which need a full search that ends by itself or at a depth"
-            }
-            None => "is not as expected",
+            None => why_not_counted(checked),
         };
         let _ = writeln!(log, "{file}: not locked: `{}` {reason}", visible(&checked.check.name));
     }

@@ -20,7 +20,7 @@ use super::schedule::{Schedule, Turn};
 use crate::project::{CheckPlan, ModelOptions};
 use crate::run::check::{Check, Passes};
 use crate::run::result::{CheckConclusion, CheckResult};
-use crate::run::search::{Hardware, RunOptions, Search};
+use crate::run::search::{Hardware, RunOptions, Search, Tuning};
 use crate::run::trial::{Division, RunLimits};
 use crate::spec::{CheckRequest, Profile};
 
@@ -31,6 +31,7 @@ pub struct Runner<'a> {
     options: RunOptions,
     /// The search of a check that names none.
     method: Method,
+    tuning: Tuning,
     passes: Passes,
     /// Shared by concurrent checks that have no limit of their own.
     memory_bytes: Option<u64>,
@@ -50,6 +51,7 @@ impl Default for Runner<'_> {
         Self {
             options,
             method: Method::Full,
+            tuning: Tuning::Usual,
             passes: Passes::default(),
             memory_bytes: Some(memory_share()),
             deadline: None,
@@ -110,6 +112,11 @@ impl<'a> Runner<'a> {
     /// Whether to audit the protocol's code after each search.
     pub fn audit(self, audit: bool) -> Self {
         Self { options: RunOptions { audit, ..self.options }, ..self }
+    }
+
+    /// Lets the full search count all states of each check, unless they seem to have no end.
+    pub(crate) fn counting(self) -> Self {
+        Self { tuning: Tuning::Counting, ..self }
     }
 
     /// Gives each check a census, also one that reaches no limit.
@@ -227,6 +234,7 @@ impl<'a> Runner<'a> {
         let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
         let search = Search {
             default_method: self.method,
+            tuning: self.tuning,
             checkpoints: job.checkpoints.clone(),
             hardware: self.hardware,
             ..Search::new(&check, job.entry, self.options.within_memory(check.limits.memory_bytes), progress)

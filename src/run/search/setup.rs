@@ -54,6 +54,8 @@ pub(crate) enum Tuning {
     Usual,
     /// `auto` runs them before the full search.
     ReductionsFirst,
+    /// `auto` runs them only if copies of a message pile up, because the run wants the counts of the full search.
+    Counting,
     /// The reduced search computes a fingerprint of the protocol's behaviour.
     Compared,
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate_core::engine::{Method, Path, Paths, Progress, Settings, Statistics, StopReason, Verdict, decide};
 use quorate_core::proof::{Ledger, Proof, Reduction, Stage, Supervisor, WorkLimit, decidable};
-use quorate_core::system::{FairnessOverride, PropertySet, ShowsIn};
+use quorate_core::system::{Explain, FairnessOverride, PropertySet, ShowsIn};
 use quorate_test_support::effort::floor;
 
 use super::case::{Case, Tally};
@@ -28,7 +28,7 @@ impl Supervisor for SignalAtLiveness {
         true
     }
 
-    fn cleared(&mut self, _: PropertySet, _: &Proof) -> Result<(), StopReason> {
+    fn cleared(&mut self, _: PropertySet, _: &Proof, _: &dyn Explain) -> Result<(), StopReason> {
         Ok(())
     }
 }

@@ -89,15 +89,19 @@ impl Supervisor for Watcher {
         true
     }
 
-    fn cleared(&mut self, _: PropertySet, _: &Proof) -> Result<(), StopReason> {
+    fn cleared(&mut self, _: PropertySet, _: &Proof, _: &dyn Explain) -> Result<(), StopReason> {
         Ok(())
     }
 }
 
 fn reduced(params: &[(&str, usize)], property_ix: usize, watcher: &mut Watcher) -> Proof {
+    by(Method::Reduced, params, property_ix, watcher)
+}
+
+fn by(method: Method, params: &[(&str, usize)], property_ix: usize, watcher: &mut Watcher) -> Proof {
     let system = election(params, Reductions::NONE);
     let ledger = Ledger::new(&*system, PropertySet::EMPTY.with(property_ix), FairnessOverride::default(), watcher);
-    ledger.run(|ledger| <dyn Reduction>::named(Method::Reduced).unwrap().prove(ledger))
+    ledger.run(|ledger| <dyn Reduction>::named(method).unwrap().prove(ledger))
 }
 
 /// The states with which the reduced search proves a property.

@@ -105,7 +105,7 @@ fn all_searches_agree_on_clients() {
 
 #[test]
 fn all_searches_agree_on_twisted_clients() {
-    agree(&[Family::TwistedClients], 120, &["reduced", "commuting", "replayed liveness"]);
+    agree(&[Family::TwistedClients], 120, &["reduced", "commuting", "symmetric", "replayed liveness"]);
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn all_searches_agree_on_tables() {
 
 #[test]
 fn all_searches_agree_on_twisted_tables_and_trios() {
-    agree(&[Family::TwistedTables, Family::TwistedTrios], 80, &["reduced", "with symmetry"]);
+    agree(&[Family::TwistedTables, Family::TwistedTrios], 80, &["reduced", "with symmetry", "symmetric"]);
 }
 
 #[test]

@@ -29,8 +29,8 @@ use self::cautious::Cautious;
 use self::certainty::Certainty;
 use self::tracked::Tracked;
 use super::any::AnyCluster;
-use super::rules::Messages;
-use crate::model::{Environment, NoOpDelivery, Reductions};
+use super::rules::{Merged, Messages};
+use crate::model::{Environment, NoOpDelivery};
 use crate::system::{Explain, Fairness, PropertySet, SecondSearch, SecondSystems, Word};
 
 /// The deadlock and liveness checks that a cluster cannot decide alone.
@@ -68,13 +68,11 @@ impl<'a> Missed<'a> {
     /// The cluster that tracks these messages.
     fn tracking(&self, messages: Messages) -> Arc<AnyCluster> {
         let rules = self.any.steps.rules();
-        let reductions = Reductions { symmetry: rules.group().is_some(), stale_messages: rules.drops_stale() };
-        self.variant(rules.environment(), reductions, Some(messages))
+        self.variant(rules.environment(), rules.merged(), Some(messages))
     }
 
-    fn variant(&self, environment: &Environment, reductions: Reductions, tracked: Option<Messages>) -> Arc<AnyCluster> {
-        let behaviour = Arc::clone(self.any.steps.graphs().behaviour());
-        Arc::new(AnyCluster::new(behaviour, environment, reductions, tracked).expect("the same was possible before"))
+    fn variant(&self, environment: &Environment, merged: Merged, tracked: Option<Messages>) -> Arc<AnyCluster> {
+        Arc::new(self.any.variant(environment, merged, tracked).expect("the same was possible before"))
     }
 }
 
@@ -111,12 +109,12 @@ impl SecondSearch for Missed<'_> {
     fn systems(&self, properties: PropertySet) -> SecondSystems {
         let rules = self.any.steps.rules();
         let consuming = Environment { no_op: NoOpDelivery::Consume, ..rules.environment().clone() };
-        let consuming = |symmetry| self.variant(&consuming, Reductions { symmetry, stale_messages: false }, None);
+        let consuming = |groups| self.variant(&consuming, Merged { groups, drops_stale: false }, None);
         // A condition that reads the network can depend on any message, anywhere on the run.
         let searched = match properties.intersection(self.certainty.reading_network()).is_empty() {
             true => self.tracking(self.tracked().messages(self.any.steps.graphs())),
-            false => consuming(rules.group().is_some()),
+            false => consuming(rules.merged().groups),
         };
-        SecondSystems { searched, shown: consuming(false) }
+        SecondSystems { searched, shown: consuming(None) }
     }
 }

@@ -38,12 +38,11 @@ pub(crate) struct Group {
 pub(crate) const IDENTITY: usize = 0;
 
 impl Group {
-    /// The group that a protocol declares, for states of `word_count` words.
+    /// The permutations of a protocol's members within these groups, for states of `word_count` words.
     ///
     /// # Errors
-    /// If it declares no symmetry, or the group is invalid or too large.
-    pub(super) fn declared(outline: &Outline, word_count: usize) -> Result<Self, String> {
-        let groups = outline.groups.clone().ok_or("this instance declares no members interchangeable")?;
+    /// If the groups are invalid or too large.
+    pub(super) fn of_members(outline: &Outline, groups: Vec<Vec<usize>>, word_count: usize) -> Result<Self, String> {
         if outline.members.len() > NODES_MAX || word_count > WORDS_MAX {
             return Err(format!("`symmetry` supports at most {NODES_MAX} members"));
         }

@@ -43,6 +43,35 @@ use crate::system::Word;
 /// By node: messages by their numbers in the behaviour.
 pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
 
+/// Which states a cluster merges. By default it merges none.
+#[derive(Default)]
+pub(crate) struct Merged {
+    /// The groups of nodes that it treats as interchangeable.
+    pub(crate) groups: Option<Vec<Vec<usize>>>,
+    /// Whether it removes stale messages.
+    pub(crate) drops_stale: bool,
+}
+
+impl Merged {
+    /// What these reductions merge, by the declarations of a protocol.
+    ///
+    /// # Errors
+    /// If it lacks one of those.
+    pub(crate) fn as_declared(outline: &Outline, reductions: Reductions) -> Result<Self, String> {
+        if reductions.stale_messages {
+            check_supported(outline.reductions.stale_messages, "stale-messages")?;
+        }
+
+        let groups = if reductions.symmetry {
+            check_supported(outline.reductions.symmetry, "symmetry")?;
+            Some(outline.groups.clone().ok_or("this instance declares no members interchangeable")?)
+        } else {
+            None
+        };
+        Ok(Self { groups, drops_stale: reductions.stale_messages })
+    }
+}
+
 /// The rules of one cluster.
 pub(crate) struct Rules {
     environment: Environment,
@@ -71,7 +100,7 @@ impl Rules {
     pub(crate) fn new(
         outline: &Outline,
         environment: &Environment,
-        reductions: Reductions,
+        merged: Merged,
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
         let edition = EditionRules::of(environment.interpretation.edition);
@@ -81,16 +110,10 @@ impl Rules {
         let has_timeouts = targets.awaiting.contains(&true);
         check_needs(outline, environment, has_timeouts)?;
 
-        if reductions.stale_messages {
-            check_supported(outline.reductions.stale_messages, "stale-messages")?;
+        if merged.drops_stale {
             check_stale(environment, has_connections, has_timeouts)?;
         }
-        let group = if reductions.symmetry {
-            check_supported(outline.reductions.symmetry, "symmetry")?;
-            Some(Group::declared(outline, layout.word_count())?)
-        } else {
-            None
-        };
+        let group = merged.groups.map(|groups| Group::of_members(outline, groups, layout.word_count())).transpose()?;
 
         let inbox = InboxRules::new(environment, tracked.is_some(), has_connections)?;
         let splits = if !environment.partitions.cut.is_empty() && environment.partitions.total.allows_any() {
@@ -113,7 +136,7 @@ impl Rules {
             has_excess: outline.marks.contains(&Mark::Excess),
             has_slots: outline.marks.contains(&Mark::Slot),
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
-            drops_stale: reductions.stale_messages,
+            drops_stale: merged.drops_stale,
             tracked,
         })
     }
@@ -169,6 +192,11 @@ impl Rules {
         }
         let cut = links::pairs(self.node_count()).filter(|(from, to)| !self.splits.connects(split, *from, *to));
         Topology::without(cut.map(|(from, to)| (from.into(), to.into())))
+    }
+
+    /// What these rules merge.
+    pub(crate) fn merged(&self) -> Merged {
+        Merged { groups: self.group.as_ref().map(|group| group.groups.clone()), drops_stale: self.drops_stale }
     }
 
     /// The permutations of members, under the symmetry reduction.

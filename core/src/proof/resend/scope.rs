@@ -61,7 +61,7 @@ impl Supervisor for Spending<'_> {
         false
     }
 
-    fn cleared(&mut self, _: PropertySet, _: &Proof) -> Result<(), StopReason> {
+    fn cleared(&mut self, _: PropertySet, _: &Proof, _: &dyn Explain) -> Result<(), StopReason> {
         Ok(())
     }
 }

@@ -14,10 +14,10 @@ use super::live::{LiveStep, nth_live_step, step_of};
 use super::minimise::Shows;
 use crate::cluster::judge::Judge;
 use crate::cluster::nodes::NodeGraphs;
-use crate::cluster::rules::Rules;
+use crate::cluster::rules::{Merged, Rules};
 use crate::cluster::steps::{Steps, read_moves};
 use crate::cluster::words::Words;
-use crate::model::{Environment, NetworkKind, NoOpDelivery, Reductions};
+use crate::model::{Environment, NetworkKind, NoOpDelivery};
 use crate::system::{StepKind, Successors, Word};
 
 /// The search gives up after this many successors and steps of live nodes.
@@ -46,7 +46,7 @@ pub(super) struct Cluster(Steps);
 impl Cluster {
     pub(super) fn new(graphs: &NodeGraphs) -> Option<Self> {
         let environment = Environment { no_op: NoOpDelivery::Consume, ..graphs.rules().environment().clone() };
-        let rules = Rules::new(graphs.behaviour().outline(), &environment, Reductions::NONE, None).ok()?;
+        let rules = Rules::new(graphs.behaviour().outline(), &environment, Merged::default(), None).ok()?;
         let judge = Judge::new(Words::new(NodeGraphs::new(Arc::clone(graphs.behaviour()), rules))).ok()?;
         Some(Self(Steps::new(judge)))
     }
