@@ -5,7 +5,7 @@ use std::path::Path;
 
 use include_dir::{Dir, include_dir};
 use quorate::__private::binary::{NewCrate, Origin};
-use toml_edit::{ArrayOfTables, DocumentMut, Item, value};
+use toml_edit::{ArrayOfTables, DocumentMut, value};
 
 use super::python;
 use super::specs::{self, ForkSpecs};

@@ -74,7 +74,9 @@ pub(super) fn search(
             region.enter(|| decide(quotient, settings, &pauses))
         });
 
-        let followed = round.follow(reports, replies);
+        let followed = round.follow(reports, &replies);
+        // After an error the search still waits for a reply, and this interrupts it.
+        drop(replies);
         let decisions = searching.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         followed.map(|()| decisions)
     })?;
@@ -147,8 +149,8 @@ struct Round<'r, 'a> {
 }
 
 impl Round<'_, '_> {
-    /// Answers the reports of the search until that ends. An error closes the channels, which interrupts it.
-    fn follow(&mut self, reports: Receiver<Report>, replies: Sender<()>) -> Result<(), RoundEnd> {
+    /// Answers the reports of the search until that ends, or the round must.
+    fn follow(&mut self, reports: Receiver<Report>, replies: &Sender<()>) -> Result<(), RoundEnd> {
         for report in reports {
             self.verify()?;
             if !self.quotient.internals().confirmation.confirm_so_far(&|| true) {
