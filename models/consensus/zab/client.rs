@@ -1,62 +1,44 @@
-//! A client.
+//! A client. It has one request open at a time.
 
-use quorate::model::Role;
-use quorate::{Id, Out};
-use stateright::actor::model_timeout;
+use super::{Client, Cx, Msg, Operation, Role, Stored, Timer};
 
-use super::message::{Msg, Timer};
-use super::stored::{Commands, Stored};
+impl Role for Client {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if let Some(Stored::Client { request }) = cx.saved() {
+            self.request = *request;
+        }
+        self.ask(cx);
+    }
 
-/// A client, which has one request open at a time.
-#[derive(Clone, Debug)]
-pub struct Client {
-    /// The servers to which it sends its requests.
-    pub(super) servers: Vec<Id>,
-    /// How many requests it makes.
-    pub(super) operations: usize,
-    /// Whether they are reads.
-    pub(super) reads: bool,
-    /// Whether it resends an unanswered request.
-    pub(super) repeats: bool,
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        if matches!(msg, Msg::Reply { request, .. } if request == self.request) {
+            self.request += 1;
+            self.ask(cx);
+        }
+    }
+
+    fn on_timer(&mut self, _: Timer, cx: &mut Cx) {
+        self.send(cx);
+    }
 }
 
 impl Client {
     /// Starts the next request.
-    fn ask(&self, request: usize, out: &mut Out<Commands>) -> usize {
-        out.save(Stored::Client { request });
-        self.send(request, out);
-        request
+    fn ask(&self, cx: &mut Cx) {
+        cx.save(Stored::Client { request: self.request });
+        self.send(cx);
     }
 
     /// Sends the open request to all servers. Those that cannot handle it ignore it.
-    fn send(&self, request: usize, out: &mut Out<Commands>) {
-        let is_open = request <= self.operations;
+    fn send(&self, cx: &mut Cx) {
+        let reads = cx.operation(cx.id()) == Operation::Read;
+        let is_open = self.request <= cx.params.operations;
         if is_open {
-            out.broadcast(&self.servers, &Msg::Request { request, reads: self.reads });
+            cx.broadcast(cx.server, Msg::Request { request: self.request, reads });
         }
-        match is_open && self.repeats {
-            true => out.set_timer(Timer::Resend, model_timeout()),
-            false => out.cancel_timer(Timer::Resend),
+        match is_open && cx.params.resends {
+            true => cx.set_timer(Timer::Resend),
+            false => cx.cancel_timer(Timer::Resend),
         }
-    }
-}
-
-impl Role for Client {
-    type Commands = Commands;
-    /// The number of its open request.
-    type State = usize;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> usize {
-        self.ask(if let Some(Stored::Client { request }) = saved { *request } else { 1 }, out)
-    }
-
-    fn on_msg(&self, _: Id, open: &mut usize, _: Id, msg: Msg, out: &mut Out<Commands>) {
-        if matches!(msg, Msg::Reply { request, .. } if request == *open) {
-            *open = self.ask(*open + 1, out);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, open: &mut usize, _: &Timer, out: &mut Out<Commands>) {
-        self.send(*open, out);
     }
 }

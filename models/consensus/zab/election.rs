@@ -3,12 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::message::{Body, Link, Msg};
-use super::server::Server;
-use super::state::{Phase, Role, ServerState};
-use super::stored::Commands;
+use super::{Body, Cx, Link, Msg, Phase, Server, Status};
 
 quorate::choice_param! {
     /// How the leader is elected.
@@ -22,39 +19,39 @@ quorate::choice_param! {
 
 impl Server {
     /// The election has named this server.
-    pub(super) fn lead(&self, me: &mut ServerState, out: &mut Out<Commands>) {
-        me.durable.attempt += 1;
-        let written = self.params.parallel_write.then_some(me.durable.history.len());
-        me.role = Role::Leading { phase: Phase::Discovery, epoch: None, learners: BTreeMap::new(), written };
-        out.broadcast(&self.peers, &Msg::Lead { attempt: me.durable.attempt });
-        self.choose_epoch(me, out);
+    pub(super) fn lead(&mut self, cx: &mut Cx) {
+        self.durable.attempt += 1;
+        let written = cx.params.parallel_write.then_some(self.durable.history.len());
+        self.role = Status::Leading { phase: Phase::Discovery, epoch: None, learners: BTreeMap::new(), written };
+        cx.broadcast(cx.peers(), Msg::Lead { attempt: self.durable.attempt });
+        self.choose_epoch(cx);
     }
 
     /// The election has named another: the server connects to it and says which epoch it accepted last (phase 1,
     /// f.1.1).
-    pub(super) fn connect(&self, me: &mut ServerState, leader: Id, attempt: usize, out: &mut Out<Commands>) {
-        if !matches!(me.role, Role::Looking) || !self.may_connect(me, leader) {
+    pub(super) fn connect(&mut self, leader: Id, attempt: usize, cx: &mut Cx) {
+        if !matches!(self.role, Status::Looking) || !self.may_connect(leader, cx) {
             return;
         }
-        if me.election.is_none() {
-            me.durable.attempt += 1;
+        if self.election.is_none() {
+            self.durable.attempt += 1;
         }
-        let link = Link { leader: attempt, follower: me.durable.attempt };
-        me.role = Role::Following { leader, link, phase: Phase::Discovery, sent: 0, received: 0 };
-        self.answer(me, Body::CEpoch(me.durable.accepted), out);
+        let link = Link { leader: attempt, follower: self.durable.attempt };
+        self.role = Status::Following { leader, link, phase: Phase::Discovery, sent: 0, received: 0 };
+        self.answer(Body::CEpoch(self.durable.accepted), cx);
     }
 
-    fn may_connect(&self, me: &ServerState, leader: Id) -> bool {
-        match &me.election {
+    fn may_connect(&self, leader: Id, cx: &Cx) -> bool {
+        match &self.election {
             Some(election) => election.elected == Some(leader),
-            None => self.may_try(me),
+            None => self.may_try(cx),
         }
     }
 
     /// The connection breaks, or the leader has no quorum any more: back to phase 0. Delivered transactions stay
     /// delivered.
-    pub(super) fn leave(&self, me: &mut ServerState, out: &mut Out<Commands>) {
-        me.role = Role::Looking;
-        self.look(me, out);
+    pub(super) fn leave(&mut self, cx: &mut Cx) {
+        self.role = Status::Looking;
+        self.look(cx);
     }
 }

@@ -15,62 +15,48 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use quorate::{Id, Out};
-
-use super::Deviation;
-use super::election::Method;
-use super::message::{Msg, Standing, Vote};
-use super::server::Server;
-use super::state::{Election, Role, ServerState};
-use super::stored::Commands;
+use super::{Cx, Deviation, Election, Method, Msg, Server, Standing, Status, Vote};
 
 impl Server {
     /// A server that looks begins the next round, and votes for itself. It sends nothing if it has no attempts left.
-    pub(super) fn look(&self, me: &mut ServerState, out: &mut Out<Commands>) {
-        if self.params.election == Method::Oracle {
+    pub(super) fn look(&mut self, cx: &mut Cx) {
+        if cx.params.election == Method::Oracle {
             return;
         }
-        let round = me.election.as_ref().map_or(0, |election| election.round) + 1;
-        let vote = self.own_vote(me);
-        me.election =
+        let round = self.election.as_ref().map_or(0, |election| election.round) + 1;
+        let vote = self.own_vote(cx);
+        self.election =
             Some(Election { round, vote, received: BTreeMap::new(), settled: BTreeMap::new(), elected: None });
-        if self.may_try(me) {
-            self.tell_vote(me, out);
+        if self.may_try(cx) {
+            self.tell_vote(cx);
         }
     }
 
-    fn own_vote(&self, me: &ServerState) -> Vote {
-        Vote { epoch: me.durable.current, zxid: me.durable.last_zxid(), leader: self.id }
+    fn own_vote(&self, cx: &Cx) -> Vote {
+        Vote { epoch: self.durable.current, zxid: self.durable.last_zxid(), leader: cx.id() }
     }
 
-    fn notification(me: &ServerState) -> Option<Msg> {
-        let election = me.election.as_ref()?;
-        let standing = match &me.role {
-            Role::Leading { .. } => Standing::Leading,
-            Role::Looking if election.elected.is_none() => Standing::Looking,
-            Role::Looking | Role::Following { .. } => Standing::Following,
+    fn notification(&self) -> Option<Msg> {
+        let election = self.election.as_ref()?;
+        let standing = match &self.role {
+            Status::Leading { .. } => Standing::Leading,
+            Status::Looking if election.elected.is_none() => Standing::Looking,
+            Status::Looking | Status::Following { .. } => Standing::Following,
         };
         Some(Msg::Notification { standing, round: election.round, vote: election.vote })
     }
 
-    fn tell_vote(&self, me: &ServerState, out: &mut Out<Commands>) {
-        Self::notification(me).into_iter().for_each(|msg| out.broadcast(&self.peers, &msg));
+    fn tell_vote(&self, cx: &mut Cx) {
+        self.notification().into_iter().for_each(|msg| cx.broadcast(cx.peers(), msg));
     }
 
     /// Handles a vote. A server that no longer looks only answers with its own vote, and only to a server that looks.
-    pub(super) fn notified(
-        &self,
-        me: &mut ServerState,
-        src: Id,
-        standing: Standing,
-        (round, vote): (usize, Vote),
-        out: &mut Out<Commands>,
-    ) {
-        match (me.looks_for(), standing) {
-            (false, Standing::Looking) => Self::notification(me).into_iter().for_each(|msg| out.send(src, msg)),
-            (true, Standing::Looking) if self.may_try(me) => self.compare(me, src, round, vote, out),
-            (true, Standing::Following | Standing::Leading) if self.may_try(me) => {
-                self.hear_of_settled(me, src, standing, (round, vote), out);
+    pub(super) fn notified(&mut self, standing: Standing, (round, vote): (usize, Vote), cx: &mut Cx) {
+        match (self.looks_for(), standing) {
+            (false, Standing::Looking) => self.notification().into_iter().for_each(|msg| cx.reply(msg)),
+            (true, Standing::Looking) if self.may_try(cx) => self.compare(round, vote, cx),
+            (true, Standing::Following | Standing::Leading) if self.may_try(cx) => {
+                self.hear_of_settled(standing, (round, vote), cx);
             }
             (false | true, Standing::Looking | Standing::Following | Standing::Leading) => {}
         }
@@ -78,27 +64,27 @@ impl Server {
 
     /// Handles the vote of another server that looks, too. If its round is later, this server starts over in that
     /// round. If its round is earlier, this server answers with its own vote. In the same round the better vote counts.
-    fn compare(&self, me: &mut ServerState, src: Id, round: usize, vote: Vote, out: &mut Out<Commands>) {
-        let own = self.own_vote(me);
-        let Some(election) = &mut me.election else { return };
+    fn compare(&mut self, round: usize, vote: Vote, cx: &mut Cx) {
+        let own = self.own_vote(cx);
+        let Some(election) = &mut self.election else { return };
         let before = (election.round, election.vote);
-        let order = if self.breaks(Deviation::AnyRound) { Ordering::Equal } else { round.cmp(&election.round) };
+        let order = if cx.has(Deviation::AnyRound) { Ordering::Equal } else { round.cmp(&election.round) };
         match order {
-            Ordering::Less => return Self::notification(me).into_iter().for_each(|msg| out.send(src, msg)),
-            Ordering::Equal => election.vote = self.better(election.vote, vote),
+            Ordering::Less => return self.notification().into_iter().for_each(|msg| cx.reply(msg)),
+            Ordering::Equal => election.vote = Self::better(election.vote, vote, cx),
             Ordering::Greater => {
-                (election.round, election.vote) = (round, self.better(own, vote));
+                (election.round, election.vote) = (round, Self::better(own, vote, cx));
                 election.received.clear();
             }
         }
-        election.received.insert(src, vote);
+        election.received.insert(cx.sender(), vote);
         if before != (election.round, election.vote) {
-            self.tell_vote(me, out);
+            self.tell_vote(cx);
         }
     }
 
-    fn better(&self, one: Vote, other: Vote) -> Vote {
-        match self.breaks(Deviation::VoteById) {
+    fn better(one: Vote, other: Vote, cx: &Cx) -> Vote {
+        match cx.has(Deviation::VoteById) {
             true if other.leader > one.leader => other,
             true => one,
             false => one.max(other),
@@ -107,60 +93,44 @@ impl Server {
 
     /// Handles the vote of a server that already leads or follows. This server joins when a quorum of such votes agrees
     /// and the elected server confirms that it leads.
-    fn hear_of_settled(
-        &self,
-        me: &mut ServerState,
-        src: Id,
-        standing: Standing,
-        (round, vote): (usize, Vote),
-        out: &mut Out<Commands>,
-    ) {
-        let id = self.id;
-        let Some(election) = &mut me.election else { return };
+    fn hear_of_settled(&mut self, standing: Standing, (round, vote): (usize, Vote), cx: &mut Cx) {
+        let id = cx.id();
+        let Some(election) = &mut self.election else { return };
         if round == election.round {
-            election.received.insert(src, vote);
+            election.received.insert(cx.sender(), vote);
         }
-        election.settled.insert(src, (standing, round, vote));
+        election.settled.insert(cx.sender(), (standing, round, vote));
         let leads = |said: &(Standing, usize, Vote)| *said == (Standing::Leading, round, vote);
         let is_led = match vote.leader == id {
             true => round == election.round,
-            false => election.settled.get(&vote.leader).is_some_and(leads) || self.breaks(Deviation::NoLeaderCheck),
+            false => election.settled.get(&vote.leader).is_some_and(leads) || cx.has(Deviation::NoLeaderCheck),
         };
         let alike = election.settled.values().filter(|(_, its, same)| (*its, *same) == (round, vote)).count();
         let in_round = election.received.values().filter(|same| **same == vote).count();
         let own = usize::from(election.vote == vote);
-        let is_voted = self.is_majority(alike) || round == election.round && self.is_majority(in_round + own);
+        let is_voted = cx.is_majority(alike) || round == election.round && cx.is_majority(in_round + own);
         if is_led && is_voted {
             (election.round, election.vote) = (round, vote);
-            self.settle(me, out);
+            self.settle(cx);
         }
     }
 
     /// Whether a quorum votes as this server does.
-    pub(super) fn has_voted(&self, me: &ServerState) -> bool {
-        let Some(election) = me.election.as_ref().filter(|_| me.looks_for()) else { return false };
-        self.is_majority(election.received.values().filter(|vote| **vote == election.vote).count() + 1)
+    pub(super) fn has_voted(&self, cx: &Cx) -> bool {
+        let Some(election) = self.election.as_ref().filter(|_| self.looks_for()) else { return false };
+        cx.is_majority(election.received.values().filter(|vote| **vote == election.vote).count() + 1)
     }
 
-    pub(super) fn is_majority(&self, servers: usize) -> bool {
-        servers > self.peers.len().div_ceil(2)
-    }
-
-    /// A quorum agrees, and no better vote has arrived.
-    pub(super) fn elect(&self, me: &mut ServerState, out: &mut Out<Commands>) {
-        self.settle(me, out);
-    }
-
-    /// The server leads, or waits for a message from its leader.
-    fn settle(&self, me: &mut ServerState, out: &mut Out<Commands>) {
-        let Some(election) = &mut me.election else { return };
+    /// A quorum agrees, and no better vote has arrived: the server leads, or waits for a message from its leader.
+    pub(super) fn settle(&mut self, cx: &mut Cx) {
+        let Some(election) = &mut self.election else { return };
         let leader = election.vote.leader;
         election.received.clear();
         election.settled.clear();
         election.elected = Some(leader);
-        match leader == self.id {
-            true => self.lead(me, out),
-            false => me.durable.attempt += 1,
+        match leader == cx.id() {
+            true => self.lead(cx),
+            false => self.durable.attempt += 1,
         }
     }
 }

@@ -7,9 +7,8 @@ use quorate::model::{CallFact, Cause, Facts, Operations, Step};
 use quorate::{Id, Rename, history};
 use serde::Serialize;
 
-use super::member::{Member, State};
 use super::message::{Epoch, History, Msg, Txn};
-use super::state::{Role, ServerState};
+use super::{Member, Server, State, Status};
 use crate::consensus::tally::Operation;
 
 pub(super) type Led = BTreeSet<(Epoch, Id, History)>;
@@ -114,10 +113,10 @@ pub(super) fn observe(operation: Operation, step: &Step<'_, Member>, facts: &mut
             of_server(step.node, before, after, facts);
             of_election(step, before, after, facts);
         }
-        (None, Some(State::Client { .. })) if matches!(step.cause, Cause::Start) => {
+        (None, Some(State::Client(_))) if matches!(step.cause, Cause::Start) => {
             facts.push(Fact::Call(CallFact::Invoked(step.node, operation)));
         }
-        (Some(before), Some(after @ State::Client { .. })) if before != after => {
+        (Some(before), Some(after @ State::Client(_))) if before != after => {
             if let Cause::Deliver { msg: Msg::Reply { place, .. }, .. } = step.cause {
                 facts.push(Fact::Call(CallFact::Returned(step.node, *place)));
             }
@@ -130,7 +129,7 @@ pub(super) fn observe(operation: Operation, step: &Step<'_, Member>, facts: &mut
 }
 
 /// The note on a step in which a server begins an epoch, or proposes or delivers a transaction.
-pub(super) fn milestones(server: Id, before: &ServerState, after: &ServerState) -> Option<String> {
+pub(super) fn milestones(server: Id, before: &Server, after: &Server) -> Option<String> {
     let mut facts = Vec::new();
     of_server(server, Some(before), after, &mut facts);
 
@@ -148,7 +147,7 @@ pub(super) fn milestones(server: Id, before: &ServerState, after: &ServerState) 
     (!phrases.is_empty()).then(|| phrases.join(", "))
 }
 
-fn of_server(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_server(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
     let accepted = after.durable.accepted;
     if before.is_none_or(|before| before.durable.accepted != accepted) {
         facts.push(Fact::Accepted(server, accepted));
@@ -173,17 +172,17 @@ fn of_server(server: Id, before: Option<&ServerState>, after: &ServerState, fact
     }
 }
 
-fn of_election(step: &Step<'_, Member>, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_election(step: &Step<'_, Member>, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
     let Some(election) = &after.election else { return };
     let known = before.and_then(|before| before.election.as_ref());
     if known.is_none_or(|known| (known.round, known.vote) != (election.round, election.vote)) {
         facts.push(Fact::Voted(election.round, step.node, election.vote.leader));
     }
-    let leads = |me: &ServerState| matches!(me.role, Role::Leading { .. });
+    let leads = |me: &Server| matches!(me.role, Status::Leading { .. });
     if leads(after) && !before.is_some_and(leads) {
         facts.push(Fact::Elected(election.round, step.node));
     }
-    let has_found = before.is_some_and(ServerState::looks_for) && !after.looks_for();
+    let has_found = before.is_some_and(Server::looks_for) && !after.looks_for();
     // A server that learns that others follow it becomes leader. That is not a join.
     if has_found && !leads(after) && matches!(step.cause, Cause::Deliver { msg: Msg::Notification { .. }, .. }) {
         facts.push(Fact::Joined(election.round, step.node, election.vote.leader));

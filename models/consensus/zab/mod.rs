@@ -1,6 +1,12 @@
 //! Zab, the atomic broadcast of ZooKeeper: the primary of an epoch broadcasts transactions, and the next primary first
 //! brings a quorum to one history.
 //!
+//! How can servers deliver a primary's transactions in its order, and lose none that was delivered, although primaries fail?
+//!
+//! Server 0 leads epoch 1. It proposes a transaction, server 1 acknowledges it, and server 0 delivers it and fails. Server 2
+//! never got the transaction, and now leads. It has server 1 accept epoch 2, which ends epoch 1, and server 1 reports its
+//! history. Server 2 adopts that history, and proposes nothing new until a quorum has it.
+//!
 //! **Source.** Flavio Junqueira, Benjamin Reed, Marco Serafini, [*Zab: High-performance broadcast for primary-backup
 //! systems*](https://doi.org/10.1109/DSN.2011.5958223) (DSN 2011), sections 3 to 5; André Medeiros, *ZooKeeper's atomic
 //! broadcast protocol* (2012). Rules are named as in the paper: l.1.1 is the first rule of the leader in phase 1.
@@ -68,7 +74,6 @@
 //! | `broadcast` | phase 3, and reads |
 //! | `start` | states to start from |
 //! | `client` | a client |
-//! | `member` | servers and clients as one actor |
 //! | `stale` | messages that will never change anything |
 //! | `ghost` | what the observer records |
 //! | `properties` | the properties |
@@ -79,7 +84,6 @@ mod discovery;
 mod election;
 mod fast;
 mod ghost;
-mod member;
 mod message;
 mod properties;
 mod server;
@@ -88,266 +92,138 @@ mod start;
 mod state;
 mod stored;
 
-use quorate::Id;
-use quorate::model::{
-    Assumption, Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo,
-    Reductions, Retransmission, Roster, Step, Symmetry,
-};
-use quorate::stateright::actor::Envelope;
+use quorate::Envelope;
+use quorate::model::{Assumption, Cause, Environment, Facts, Hints, Node, Retransmission, Step, Symmetry};
 use quorate::system::Linearization;
 
 use super::tally::{Operation, Tally};
-pub use client::Client;
 pub use election::Method;
 pub use ghost::{Fact, Ghost};
-pub use member::{Member, State};
-pub use message::{Body, Epoch, History, Link, Msg, Standing, Timer, Txn, Vote, Zxid};
-pub use server::Server;
+pub use message::{Body, Epoch, History, Link, Standing, Txn, Vote, Zxid};
 pub use start::Start;
-pub use state::{Election, Learner, Phase, Progress, Role, ServerState};
-pub use stored::{Commands, Durable, Stored};
+pub use state::{Election, Learner, Phase, Progress, Status};
+pub use stored::{Durable, Stored};
 
-quorate::params! {
+quorate::protocol! {
+    /// ZooKeeper Atomic Broadcast.
+    pub protocol Zab;
+    source "Junqueira, Reed, Serafini, Zab: High-performance broadcast for primary-backup systems (DSN 2011); \
+            Medeiros, ZooKeeper's atomic broadcast protocol (2012)";
+    modelled "the fast election, or an oracle in its place, discovery, synchronisation, broadcast, recovery from disk, \
+              connections that break, followers that join late, reads at any server";
+    left_out "heartbeats, since a connection may break at any moment; the ways to send only a part of a history; \
+              observers and weights; sync; epochs that are raised in votes after the election, without which fewer \
+              servers join; integrity, since messages are not forged";
+
     /// The size of the cluster, and the bounds of the search.
-    pub struct Params {
+    params {
         /// Number of servers.
-        pub servers: usize = 3, in 1..=5;
+        servers = 3 in 1..=5,
         /// How many servers, from the first on, may become leader; 0 for all.
-        pub candidates: usize = 2, in 0..=5;
+        candidates = 2 in 0..=5,
         /// How often each of these leads or follows at most.
-        pub candidate_attempts: usize = 1, in 1..=5;
+        candidate_attempts = 1 in 1..=5,
         /// How often each other server follows at most.
-        pub attempts: usize = 2, in 1..=5;
+        attempts = 2 in 1..=5,
         /// Whether a primary proposes a transaction while its own disk still writes it: the write is a step of its own.
         /// Otherwise the primary writes and proposes in one step.
-        pub parallel_write: bool = false;
+        parallel_write = false,
         /// Number of clients that write.
-        pub clients: usize = 1, in 0..=3;
+        clients = 1 in 0..=3,
         /// Number of clients that read, from any server. ZooKeeper does not claim that such reads are linearizable.
-        pub readers: usize = 0, in 0..=2;
+        readers = 0 in 0..=2,
         /// Number of requests of each client, one after the other.
-        pub operations: usize = 1, in 1..=3;
+        operations = 1 in 1..=3,
         /// Whether a client resends an unanswered request, and packets are retransmitted. Only `progress` needs this.
-        pub resends: bool = true;
+        resends = true,
         /// How the leader is elected. In the fast election all servers are candidates.
-        pub election: Method = Method::Oracle;
+        election = Method::Oracle,
         /// The state in which a run starts.
-        pub start: Start = Start::Empty;
+        start = Start::Empty,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a server.
-    pub enum Deviation {
+    deviations {
         /// The leader chooses the latest epoch that the quorum has accepted, not a later one. On its own this only
         /// keeps the next epoch from beginning: no server accepts an epoch twice.
-        EpochNotIncremented = "epoch-not-incremented" harmless;
+        EpochNotIncremented harmless,
         /// A follower accepts any epoch, also one earlier than what it has accepted.
-        NewEpochNoCheck = "new-epoch-no-check" breaks "leadership";
+        NewEpochNoCheck breaks leadership,
         /// A follower accepts an epoch that it has already accepted from another leader.
-        AcceptEpochTwice = "accept-epoch-twice" breaks "leadership";
+        AcceptEpochTwice breaks leadership,
         /// The leader keeps its own history.
-        OwnHistory = "own-history" breaks "delivered-kept";
+        OwnHistory breaks delivered_kept,
         /// The leader takes a history of the latest epoch, not the longest of those.
-        PickByEpochOnly = "pick-by-epoch-only" breaks "delivered-kept";
+        PickByEpochOnly breaks delivered_kept,
         /// The leader takes the history with the latest transaction, regardless of the server's current epoch.
-        PickByZxidOnly = "pick-by-zxid-only" breaks "primary-integrity";
+        PickByZxidOnly breaks primary_integrity,
         /// A server does not save its history.
-        HistoryLost = "history-lost" breaks "delivered-kept";
+        HistoryLost breaks delivered_kept,
         /// A server does not save which epoch it has accepted.
-        AcceptedEpochLost = "accepted-epoch-lost" breaks "epoch-monotone";
+        AcceptedEpochLost breaks epoch_monotone,
         /// A server saves its new current epoch before it saves that epoch's history.
-        EpochBeforeHistory = "epoch-before-history" breaks "delivered-kept";
+        EpochBeforeHistory breaks delivered_kept,
         /// The primary delivers a transaction without waiting for a quorum.
-        CommitAlone = "commit-alone" breaks "delivered-kept";
+        CommitAlone breaks delivered_kept,
         /// With `parallel_write`, a primary counts itself for a transaction that its own disk has not written yet.
-        CountUnwritten = "count-unwritten" breaks "delivered-kept";
+        CountUnwritten breaks delivered_kept,
         /// The primary answers before the transaction is delivered.
-        ReplyEarly = "reply-early" breaks "linearizable";
+        ReplyEarly breaks linearizable,
         /// A follower handles packets out of order.
-        NonFifo = "non-fifo" breaks "local-primary-order";
+        NonFifo breaks local_primary_order,
         /// The leader appends its own extra transactions to the best history, instead of dropping them.
-        KeepOwnTail = "keep-own-tail" breaks "global-primary-order";
+        KeepOwnTail breaks global_primary_order,
         /// A looking server votes for the greater id, regardless of histories.
-        VoteById = "vote-by-id" breaks "votes-not-behind";
+        VoteById breaks votes_not_behind,
         /// A looking server counts votes from any round.
-        AnyRound = "any-round" breaks "elected-in-a-round";
+        AnyRound breaks elected_in_a_round,
         /// A server joins a leader that others report, before that leader itself says that it leads. The leader may be
         /// gone, or may not know yet that it is elected. No other property breaks, since the server finds no leader,
         /// and looks again.
-        NoLeaderCheck = "no-leader-check" breaks "joins-who-leads";
+        NoLeaderCheck breaks joins_who_leads,
         /// The leader does not deliver the history with which its epoch begins.
-        InitialHistoryOpen = "initial-history-open" breaks "progress";
+        InitialHistoryOpen breaks progress,
         /// A follower acknowledges a new leader before it has saved that leader's epoch and history.
-        AckBeforeHistory = "ack-before-history" breaks "delivered-kept";
-    }
-}
-
-impl Params {
-    /// Whether the server is one of those that the oracle may name.
-    fn is_candidate(&self, server: Id) -> bool {
-        usize::from(server) < self.candidates || self.candidates == 0
+        AckBeforeHistory breaks delivered_kept,
     }
 
-    fn may_be_elected(&self, server: Id) -> bool {
-        self.election == Method::Fast || self.is_candidate(server)
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
+    require params.clients + params.readers > 0, "`clients` and `readers` are both 0: there must be at least one client";
+    require params.start == Start::Empty || params.servers == 3 && params.clients > 0,
+        "a start other than `empty` needs 3 servers and a client that writes";
+
+    /// A message.
+    type Msg = message::Msg;
+    /// A timer.
+    type Timer = message::Timer;
+
+    /// A server's state.
+    role server: [Server; params.servers] {
+        /// The state that survives a crash.
+        durable: Durable = params.start.durable(id, params.servers),
+        /// How many transactions of the history it has delivered.
+        delivered: usize,
+        /// Its status.
+        role: Status = Status::Looking,
+        /// Its state in the fast election; `None` with the oracle.
+        election: Option<Election>,
     }
-
-    /// How often the server leads or follows at most.
-    fn attempts_of(&self, server: Id) -> usize {
-        if self.is_candidate(server) { self.candidate_attempts } else { self.attempts }
+    /// A client.
+    role client: [Client; params.clients] {
+        /// The number of its open request, from 1. One past the last when all are answered.
+        request: usize = 1,
     }
-}
+    role reader: [Client; params.readers];
+    storage Stored;
+    tagged;
+    symmetric client, reader;
+    // Packets that come too early are retransmitted.
+    network Duplicating;
+    history Ghost = params.start.ghost(params.servers);
+    properties properties::all();
 
-/// Zab with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Zab {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Zab {
-    fn server_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.params.servers)
-    }
-
-    fn server(&self, id: Id) -> Member {
-        let peers = self.server_ids().into_iter().filter(|peer| *peer != id).collect();
-        Member::Server(Server { id, peers, params: self.params.clone(), deviations: self.deviations })
-    }
-
-    fn client(&self, reads: bool) -> Member {
-        let repeats = self.params.resends;
-        Member::Client(Client { servers: self.server_ids(), operations: self.params.operations, reads, repeats })
-    }
-
-    /// The operation of a client. The result is unused for a server.
-    fn operation(&self, node: Id) -> Operation {
-        let reads = usize::from(node) >= self.params.servers + self.params.clients;
-        if reads { Operation::Read } else { Operation::Append }
-    }
-}
-
-impl Protocol for Zab {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "zab",
-        title: "ZooKeeper Atomic Broadcast",
-        source: "Junqueira, Reed, Serafini, Zab: High-performance broadcast for primary-backup systems (DSN 2011); \
-                 Medeiros, ZooKeeper's atomic broadcast protocol (2012)",
-        modelled: "the fast election, or an oracle in its place, discovery, synchronisation, broadcast, recovery from \
-                   disk, connections that break, followers that join late, reads at any server",
-        left_out: "heartbeats, since a connection may break at any moment; the ways to send only a part of a history; \
-                   observers and weights; sync; epochs that are raised in votes after the election, without which fewer \
-                   servers join; integrity, since messages are not forged",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
-    const RETRANSMISSION: Option<Retransmission<Self>> =
-        Some(Retransmission::new("TCP retransmits the packets of open connections", retransmits));
-    const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ghost;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.candidates > params.servers {
-            return Err(format!(
-                "`candidates` is {}, but there are only {} servers",
-                params.candidates, params.servers
-            ));
-        }
-        if params.clients + params.readers == 0 {
-            return Err("`clients` and `readers` are both 0: there must be at least one client".to_owned());
-        }
-        if params.start != Start::Empty && (params.servers != 3 || params.clients == 0) {
-            return Err("a start other than `empty` needs 3 servers and a client that writes".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let roster = Roster::new().role("server", self.server_ids().into_iter().map(|id| self.server(id)));
-        roster
-            .role("client", (0..self.params.clients).map(|_| self.client(false)))
-            .role("reader", (0..self.params.readers).map(|_| self.client(true)))
-    }
-
-    /// Packets that come too early are retransmitted.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Ghost {
-        self.params.start.ghost(self.params.servers)
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        ghost::observe(self.operation(step.node), step, facts);
-    }
-
-    fn linearization(ghost: &Ghost) -> Option<Linearization> {
-        Some(ghost.calls.linearization(Tally::default()))
-    }
-
-    /// Clients of one kind are interchangeable. For servers, see the module documentation.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        if self.params.start != Start::Empty {
-            return None;
-        }
-        let (candidates, others): (Vec<Id>, Vec<Id>) =
-            self.server_ids().into_iter().partition(|id| self.params.is_candidate(*id));
-        let servers = if self.params.election == Method::Oracle { vec![candidates, others] } else { Vec::new() };
-        let asking = |from: usize, count: usize| Id::vec_from(from..from + count);
-        let first = self.params.servers;
-        let clients = [asking(first, self.params.clients), asking(first + self.params.clients, self.params.readers)];
-        Some(Symmetry::of_groups(servers.into_iter().chain(clients)))
-    }
-
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        stale::is_stale(&self.params, node, message)
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::enough_resends()]
-    }
-
-    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
-        let has_two_transactions = params.clients * params.operations > 1 || params.start != Start::Empty;
-        let has_late_epochs = params.attempts > 2 || params.candidate_attempts > 1 || params.start != Start::Empty;
-        let with_reads = "-p readers=1 -p operations=2";
-        Hints::default()
-            .conditional(environment.has_faults(), &["progress"], "a primary is connected to a quorum")
-            .unused_unless(params.start != Start::Empty, &["start"])
-            .off_unless(
-                params.election == Method::Fast,
-                &["votes-not-behind", "elected-in-a-round", "joins-who-leads", "elected", "joined"],
-                "-p election=fast -p attempts=1",
-            )
-            .off_unless(has_two_transactions, &["local-primary-order", "next-epoch-delivers"], "-p operations=2")
-            .off_unless(
-                params.candidate_attempts > 1 || params.candidates > 2 || params.start != Start::Empty,
-                &["dropped"],
-                "-p start=fork",
-            )
-            .off_unless(has_two_transactions, &["global-primary-order"], "-p start=fork")
-            .off_unless(has_late_epochs || environment.has_faults(), &["epoch-monotone"], "--crashes 1")
-            .off_unless(has_two_transactions, &["linearizable"], with_reads)
-            .assumes_if(has_two_transactions && params.readers == 0, "no client reads", with_reads)
-            // All first requests begin at once, so only a second read can miss a write that has been answered.
-            .assumes_if(
-                has_two_transactions && params.readers > 0 && params.operations == 1,
-                "no client reads twice",
-                with_reads,
-            )
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request { request, reads: true } => "request {request}: read",
             Msg::Request { request, reads: false } => "request {request}: write",
@@ -378,14 +254,103 @@ impl Protocol for Zab {
         action { Timer::Lead | Timer::Elect | Timer::Write }
     }
 
-    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
-        if let (Some(State::Server(before)), Some(State::Server(after))) = (step.before, step.after) {
-            return ghost::milestones(step.node, before, after);
+    impl {
+        const RETRANSMISSION: Option<Retransmission<Self>> =
+            Some(Retransmission::new("TCP retransmits the packets of open connections", retransmits));
+        const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ghost::observe(self.operation(step.node), step, facts);
         }
 
-        let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
-        (me.durable.accepted > 0)
-            .then(|| format!("epoch {}, history of {}", me.durable.current, me.durable.history.len()))
+        fn linearization(ghost: &Ghost) -> Option<Linearization> {
+            Some(ghost.calls.linearization(Tally::default()))
+        }
+
+        /// Clients of one kind are interchangeable. For servers, see the module documentation.
+        fn symmetry(&self) -> Option<Symmetry<Self>> {
+            if self.params.start != Start::Empty {
+                return None;
+            }
+            let (candidates, others): (Vec<Id>, Vec<Id>) =
+                self.server.iter().copied().partition(|id| self.params.is_candidate(*id));
+            let servers = if self.params.election == Method::Oracle { vec![candidates, others] } else { Vec::new() };
+            Some(Symmetry::of_groups(servers.into_iter().chain([self.client.to_vec(), self.reader.to_vec()])))
+        }
+
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            stale::is_stale(&self.params, node, message)
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::enough_resends()]
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            let has_two_transactions = params.clients * params.operations > 1 || params.start != Start::Empty;
+            let has_late_epochs = params.attempts > 2 || params.candidate_attempts > 1 || params.start != Start::Empty;
+            let with_reads = "-p readers=1 -p operations=2";
+            Hints::default()
+                .conditional(environment.has_faults(), &["progress"], "a primary is connected to a quorum")
+                .unused_unless(params.start != Start::Empty, &["start"])
+                .off_unless(
+                    params.election == Method::Fast,
+                    &["votes-not-behind", "elected-in-a-round", "joins-who-leads", "elected", "joined"],
+                    "-p election=fast -p attempts=1",
+                )
+                .off_unless(has_two_transactions, &["local-primary-order", "next-epoch-delivers"], "-p operations=2")
+                .off_unless(
+                    params.candidate_attempts > 1 || params.candidates > 2 || params.start != Start::Empty,
+                    &["dropped"],
+                    "-p start=fork",
+                )
+                .off_unless(has_two_transactions, &["global-primary-order"], "-p start=fork")
+                .off_unless(has_late_epochs || environment.has_faults(), &["epoch-monotone"], "--crashes 1")
+                .off_unless(has_two_transactions, &["linearizable"], with_reads)
+                .assumes_if(has_two_transactions && params.readers == 0, "no client reads", with_reads)
+                // All first requests begin at once, so only a second read can miss a write that has been answered.
+                .assumes_if(
+                    has_two_transactions && params.readers > 0 && params.operations == 1,
+                    "no client reads twice",
+                    with_reads,
+                )
+        }
+
+        fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+            if let (Some(State::Server(before)), Some(State::Server(after))) = (step.before, step.after) {
+                return ghost::milestones(step.node, before, after);
+            }
+
+            let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
+            (me.durable.accepted > 0)
+                .then(|| format!("epoch {}, history of {}", me.durable.current, me.durable.history.len()))
+        }
+    }
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Zab>;
+
+impl Params {
+    /// Whether the server is one of those that the oracle may name.
+    fn is_candidate(&self, server: Id) -> bool {
+        usize::from(server) < self.candidates || self.candidates == 0
+    }
+
+    fn may_be_elected(&self, server: Id) -> bool {
+        self.election == Method::Fast || self.is_candidate(server)
+    }
+
+    /// How often the server leads or follows at most.
+    fn attempts_of(&self, server: Id) -> usize {
+        if self.is_candidate(server) { self.candidate_attempts } else { self.attempts }
+    }
+}
+
+impl Zab {
+    /// The operation of a client. The result is unused for a server.
+    fn operation(&self, node: Id) -> Operation {
+        if self.reader.contains(&node) { Operation::Read } else { Operation::Append }
     }
 }
 
@@ -395,8 +360,18 @@ fn retransmits(protocol: &Zab, sender: &State, message: &Envelope<Msg>) -> bool 
         return false;
     };
     match &me.role {
-        Role::Following { leader, link: open, .. } => *leader == message.dst && open == link,
-        Role::Leading { learners, .. } => learners.get(&message.dst).is_some_and(|learner| learner.link == *link),
-        Role::Looking => false,
+        Status::Following { leader, link: open, .. } => *leader == message.dst && open == link,
+        Status::Leading { learners, .. } => learners.get(&message.dst).is_some_and(|learner| learner.link == *link),
+        Status::Looking => false,
+    }
+}
+
+impl State {
+    /// The state of a server.
+    pub fn server(&self) -> Option<&Server> {
+        match self {
+            Self::Server(me) => Some(me),
+            Self::Client(_) => None,
+        }
     }
 }

@@ -6,12 +6,11 @@ use quorate::model::{Assumption, Condition, Node, Property, World};
 use quorate::system::Evidence;
 use quorate::{Id, fields};
 
-use super::Zab;
 use super::ghost::{Broadcast, Calls, Delivered, Elected, Ghost, Led, Votes};
-use super::member::{Member, State};
 use super::message::{Epoch, Link, Msg, Txn, Zxid};
-use super::state::{Phase, Progress, Role};
+use super::state::{Phase, Progress, Status};
 use super::stored::Stored;
+use super::{Client, Member, State, Zab};
 use crate::consensus::tally::Tally;
 
 /// All properties.
@@ -199,11 +198,11 @@ fn part(zab: &Zab, node: &Node<'_, Member>) -> Part {
         return Part::Waits(request);
     }
     match node.state.and_then(State::server).map(|me| &me.role) {
-        Some(Role::Leading { phase: Phase::Broadcast, learners, .. }) => {
+        Some(Status::Leading { phase: Phase::Broadcast, learners, .. }) => {
             Part::Primary(learners.iter().map(|(follower, learner)| (*follower, learner.link)).collect())
         }
-        Some(Role::Following { phase: Phase::Broadcast, leader, link, .. }) => Part::Follower(*leader, *link),
-        Some(Role::Looking | Role::Leading { .. } | Role::Following { .. }) | None => Part::None,
+        Some(Status::Following { phase: Phase::Broadcast, leader, link, .. }) => Part::Follower(*leader, *link),
+        Some(Status::Looking | Status::Leading { .. } | Status::Following { .. }) | None => Part::None,
     }
 }
 
@@ -237,13 +236,13 @@ fn last_connection_stalls(zab: &Zab, world: &World<'_, Zab>) -> Option<Evidence>
         let server = world.nodes[usize::from(id)].state?.server()?;
         (server.durable.attempt >= zab.params.attempts_of(id)).then_some(&server.role)
     };
-    zab.server_ids().into_iter().find_map(|follower| {
-        let Role::Following { leader, link, sent, received, .. } = last_role(follower)? else { return None };
+    zab.server.iter().copied().find_map(|follower| {
+        let Status::Following { leader, link, sent, received, .. } = last_role(follower)? else { return None };
         // Two servers with one attempt each never connect again.
         if zab.params.attempts_of(follower).max(zab.params.attempts_of(*leader)) == 1 {
             return None;
         }
-        let Role::Leading { learners, .. } = last_role(*leader)? else { return None };
+        let Status::Leading { learners, .. } = last_role(*leader)? else { return None };
         let learner = learners.get(&follower).filter(|learner| learner.link == *link)?;
         let is_lost = |src: Id, dst: Id, number: usize| {
             let mut packets = world.in_flight.iter().filter(|it| it.src == src && it.dst == dst);
@@ -289,7 +288,7 @@ fn two_primaries(_: &Zab, primaries: &[Option<(Epoch, Id)>]) -> Option<Evidence>
 }
 
 fn followed(zab: &Zab, node: &Node<'_, Member>) -> Option<Id> {
-    let Role::Leading { learners, .. } = &node.state?.server()?.role else { return None };
+    let Status::Leading { learners, .. } = &node.state?.server()?.role else { return None };
     let synced = learners.values().filter(|learner| matches!(learner.progress, Progress::Synced(_))).count();
     (synced + 1 == zab.params.servers).then_some(node.id)
 }
@@ -302,7 +301,7 @@ fn all_follow(_: &Zab, leaders: &[Option<Id>]) -> Option<Evidence> {
 /// The open request of a client, also of one that is down; 0 when all are answered. `None` for a server.
 fn open_request(zab: &Zab, node: &Node<'_, Member>) -> Option<(Id, usize)> {
     let request = match (node.state, node.storage) {
-        (Some(State::Client { request }), _) | (None, Some(Stored::Client { request })) => *request,
+        (Some(State::Client(Client { request })), _) | (None, Some(Stored::Client { request })) => *request,
         _ => return None,
     };
     Some((node.id, if request > zab.params.operations { 0 } else { request }))

@@ -1,164 +1,152 @@
 //! A server: its disk, connections, and message dispatch.
 
-use quorate::model::{Deviations, WriteAhead};
-use quorate::{Id, Out};
-use stateright::actor::model_timeout;
+use quorate::Id;
 
-use super::message::{Body, History, Link, Msg, Timer};
-use super::state::{Learner, Role, ServerState};
-use super::stored::{Commands, Durable, Stored};
-use super::{Deviation, Params};
+use super::{Body, Cx, Deviation, Durable, History, Learner, Link, Msg, Role, Server, Status, Stored, Timer, Zab};
 
-/// A server and its configuration.
-#[derive(Clone, Debug)]
-pub struct Server {
-    pub(super) id: Id,
-    /// The other servers.
-    pub(super) peers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
+impl Role for Server {
+    /// A server that starts or restarts has only what is on its disk.
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            Some(Stored::Server(durable)) => self.durable.clone_from(durable),
+            _ => cx.save(Stored::Server(self.durable.clone())),
+        }
+        self.look(cx);
+        self.set_timers(cx);
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let before = self.clone();
+        self.receive(msg, cx);
+        self.finish(&before, cx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        let before = self.clone();
+        match timer {
+            Timer::Lead => self.lead(cx),
+            Timer::Leave => self.leave(cx),
+            Timer::Elect => self.settle(cx),
+            Timer::Write => self.write_history(cx),
+            Timer::Resend => {}
+        }
+        self.finish(&before, cx);
+    }
 }
 
 impl Server {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
-    /// Whether this many followers and their leader are a quorum.
-    pub(super) fn is_quorum(&self, followers: usize) -> bool {
-        followers + 1 > self.peers.len().div_ceil(2)
-    }
-
-    /// The initial content of its disk.
-    fn first(&self) -> Durable {
-        self.params.start.durable(self.id, self.peers.len() + 1)
-    }
-
-    /// A server that starts or restarts looks for a leader.
-    fn start(&self, durable: Durable, out: &mut Out<Commands>) -> ServerState {
-        let mut me = ServerState { durable, delivered: 0, role: Role::Looking, election: None };
-        self.look(&mut me, out);
-        self.set_timers(&me, out);
-        me
+    /// The part of a server's state that is on disk. With `parallel_write` the end of a primary's history may be missing.
+    fn on_disk(&self) -> Durable {
+        let mut durable = self.durable.clone();
+        if let Status::Leading { written: Some(written), .. } = self.role {
+            durable.history.truncate(written);
+        }
+        durable
     }
 
     /// Ends every step: saves the durable state and sets the timers.
-    fn finish(&self, before: &ServerState, me: &ServerState, out: &mut Out<Commands>) {
-        if on_disk(me) != on_disk(before) {
-            self.save(before, me, out);
+    fn finish(&self, before: &Self, cx: &mut Cx) {
+        if self.on_disk() != before.on_disk() {
+            self.save(before, cx);
         }
-        self.set_timers(me, out);
+        self.set_timers(cx);
     }
 
     /// Saves the durable state before any message is sent.
-    fn save(&self, before: &ServerState, me: &ServerState, out: &mut Out<Commands>) {
-        let mut saved = on_disk(me);
-        if self.breaks(Deviation::HistoryLost) {
+    fn save(&self, before: &Self, cx: &mut Cx) {
+        let mut saved = self.on_disk();
+        if cx.has(Deviation::HistoryLost) {
             saved.history = History::new();
         }
-        if self.breaks(Deviation::AcceptedEpochLost) {
+        if cx.has(Deviation::AcceptedEpochLost) {
             saved.accepted = saved.current;
         }
-        if self.breaks(Deviation::EpochBeforeHistory) && saved.current > before.durable.current {
+        if cx.has(Deviation::EpochBeforeHistory) && saved.current > before.durable.current {
             saved.history.clone_from(&before.durable.history);
         }
-        let follows_new_leader = saved.current > before.durable.current && matches!(me.role, Role::Following { .. });
-        if follows_new_leader && self.breaks(Deviation::AckBeforeHistory) {
+        let follows_new_leader =
+            saved.current > before.durable.current && matches!(self.role, Status::Following { .. });
+        if follows_new_leader && cx.has(Deviation::AckBeforeHistory) {
             return;
         }
-        out.save_before_sending(Stored::Server(saved));
+        cx.save_before_sending(Stored::Server(saved));
     }
 
     /// Whether it may lead or follow once more.
-    pub(super) fn may_try(&self, me: &ServerState) -> bool {
-        me.durable.attempt < self.params.attempts_of(self.id)
+    pub(super) fn may_try(&self, cx: &Cx) -> bool {
+        self.durable.attempt < cx.params.attempts_of(cx.id())
     }
 
-    fn set_timers(&self, me: &ServerState, out: &mut Out<Commands>) {
-        let may_try = self.may_try(me);
-        let may_be_named = me.election.is_none() && self.params.is_candidate(self.id);
-        let is_looking = matches!(me.role, Role::Looking);
-        let has_left = is_looking && (me.election.is_none() || me.looks_for());
+    fn set_timers(&self, cx: &mut Cx) {
+        let may_try = self.may_try(cx);
+        let may_be_named = self.election.is_none() && cx.params.is_candidate(cx.id());
+        let is_looking = matches!(self.role, Status::Looking);
+        let has_left = is_looking && (self.election.is_none() || self.looks_for());
         let timers = [
             (Timer::Lead, is_looking && may_try && may_be_named),
-            (Timer::Elect, may_try && self.has_voted(me)),
+            (Timer::Elect, may_try && self.has_voted(cx)),
             (Timer::Leave, !has_left && may_try),
-            (Timer::Write, on_disk(me) != me.durable),
+            (Timer::Write, self.on_disk() != self.durable),
         ];
         for (timer, is_set) in timers {
             match is_set {
-                true => out.set_timer(timer, model_timeout()),
-                false => out.cancel_timer(timer),
+                true => cx.set_timer(timer),
+                false => cx.cancel_timer(timer),
             }
         }
     }
 
     /// Dispatches a message to its handler.
-    fn receive(&self, me: &mut ServerState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+    fn receive(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Request { request, reads: false } => self.request(me, src, request, out),
-            Msg::Request { request, reads: true } => self.read(me, src, request, out),
-            Msg::Notification { standing, round, vote } => self.notified(me, src, standing, (round, vote), out),
-            Msg::Lead { attempt } => self.connect(me, src, attempt, out),
-            Msg::Packet { link, seq, body } => match me.role {
-                Role::Leading { .. } if !body.is_of_leader() => self.packet_of_follower(me, src, link, seq, body, out),
-                Role::Following { .. } if body.is_of_leader() => self.packet_of_leader(me, src, link, seq, body, out),
-                Role::Looking | Role::Following { .. } | Role::Leading { .. } => {}
+            Msg::Request { request, reads: false } => self.request(cx.sender(), request, cx),
+            Msg::Request { request, reads: true } => self.read(cx.sender(), request, cx),
+            Msg::Notification { standing, round, vote } => self.notified(standing, (round, vote), cx),
+            Msg::Lead { attempt } => self.connect(cx.sender(), attempt, cx),
+            Msg::Packet { link, seq, body } => match self.role {
+                Status::Leading { .. } if !body.is_of_leader() => self.packet_of_follower(link, seq, body, cx),
+                Status::Following { .. } if body.is_of_leader() => self.packet_of_leader(link, seq, body, cx),
+                Status::Looking | Status::Following { .. } | Status::Leading { .. } => {}
             },
             Msg::Reply { .. } => {}
         }
     }
 
     /// A connection delivers in order. An early packet waits, and a packet of another connection is dropped.
-    fn packet_of_leader(
-        &self,
-        me: &mut ServerState,
-        src: Id,
-        link: Link,
-        seq: usize,
-        body: Body,
-        out: &mut Out<Commands>,
-    ) {
-        let Role::Following { leader, link: mine, received, .. } = &mut me.role else { return };
-        let is_next = seq == *received || seq > *received && self.breaks(Deviation::NonFifo);
-        if src != *leader || link != *mine || !is_next {
+    fn packet_of_leader(&mut self, link: Link, seq: usize, body: Body, cx: &mut Cx) {
+        let Status::Following { leader, link: mine, received, .. } = &mut self.role else { return };
+        let is_next = seq == *received || seq > *received && cx.has(Deviation::NonFifo);
+        if cx.sender() != *leader || link != *mine || !is_next {
             return;
         }
         *received = seq + 1;
         match body {
-            Body::NewEpoch(epoch) => self.new_epoch(me, epoch, out),
-            Body::NewLeader { epoch, history } => self.new_leader(me, epoch, history, out),
-            Body::CommitLeader(count) | Body::Commit(count) => self.deliver(me, count),
-            Body::Propose(txn) => self.propose(me, txn, out),
+            Body::NewEpoch(epoch) => self.new_epoch(epoch, cx),
+            Body::NewLeader { epoch, history } => self.new_leader(epoch, history, cx),
+            Body::CommitLeader(count) | Body::Commit(count) => self.deliver(count),
+            Body::Propose(txn) => self.propose(txn, cx),
             Body::CEpoch(_) | Body::AckEpoch { .. } | Body::AckLeader(_) | Body::Ack(_) => {}
         }
     }
 
-    fn packet_of_follower(
-        &self,
-        me: &mut ServerState,
-        src: Id,
-        link: Link,
-        seq: usize,
-        body: Body,
-        out: &mut Out<Commands>,
-    ) {
-        let Role::Leading { learners, .. } = &mut me.role else { return };
-        if link.leader != me.durable.attempt {
+    /// The same at the leader. CEPOCH opens a connection.
+    fn packet_of_follower(&mut self, link: Link, seq: usize, body: Body, cx: &mut Cx) {
+        let Status::Leading { learners, .. } = &mut self.role else { return };
+        if link.leader != self.durable.attempt {
             return;
         }
         if let Body::CEpoch(accepted) = body {
-            return self.c_epoch(me, src, link, accepted, out);
+            return self.c_epoch(link, accepted, cx);
         }
-        let Some(learner) = learners.get_mut(&src).filter(|learner| learner.link == link) else { return };
+        let Some(learner) = learners.get_mut(&cx.sender()).filter(|learner| learner.link == link) else { return };
         if seq != learner.received {
             return;
         }
         learner.received += 1;
         match body {
-            Body::AckEpoch { counts, current, history } => self.ack_epoch(me, src, counts, current, history, out),
-            Body::AckLeader(count) => self.ack_leader(me, src, count, out),
-            Body::Ack(count) => self.ack(me, src, count, out),
+            Body::AckEpoch { counts, current, history } => self.ack_epoch(counts, current, history, cx),
+            Body::AckLeader(count) => self.ack_leader(count, cx),
+            Body::Ack(count) => self.ack(count, cx),
             Body::CEpoch(_)
             | Body::NewEpoch(_)
             | Body::NewLeader { .. }
@@ -169,56 +157,27 @@ impl Server {
     }
 
     /// Sends a packet to the leader.
-    pub(super) fn answer(&self, me: &mut ServerState, body: Body, out: &mut Out<Commands>) {
-        if let Role::Following { leader, link, sent, .. } = &mut me.role {
-            out.send(*leader, Msg::Packet { link: *link, seq: *sent, body });
+    pub(super) fn answer(&mut self, body: Body, cx: &mut Cx) {
+        if let Status::Following { leader, link, sent, .. } = &mut self.role {
+            cx.send(*leader, Msg::Packet { link: *link, seq: *sent, body });
             *sent += 1;
         }
     }
 
     /// Sends a packet to a follower.
-    pub(super) fn send_packet(&self, follower: Id, learner: &mut Learner, body: Body, out: &mut Out<Commands>) {
-        out.send(follower, Msg::Packet { link: learner.link, seq: learner.sent, body });
+    pub(super) fn send_packet(follower: Id, learner: &mut Learner, body: Body, cx: &mut Cx) {
+        cx.send(follower, Msg::Packet { link: learner.link, seq: learner.sent, body });
         learner.sent += 1;
     }
 }
 
-impl quorate::model::Role for Server {
-    type Commands = Commands;
-    type State = Box<ServerState>;
-
-    fn on_start(&self, _: Id, saved: Option<&Stored>, out: &mut Out<Commands>) -> Box<ServerState> {
-        if let Some(Stored::Server(durable)) = saved {
-            return Box::new(self.start(durable.clone(), out));
-        }
-        out.save(Stored::Server(self.first()));
-        Box::new(self.start(self.first(), out))
+impl Zab {
+    /// Whether this many followers and their leader are a quorum.
+    pub(super) fn is_quorum(&self, followers: usize) -> bool {
+        self.is_majority(followers + 1)
     }
 
-    fn on_msg(&self, _: Id, me: &mut Box<ServerState>, src: Id, msg: Msg, out: &mut Out<Commands>) {
-        let before = me.clone();
-        self.receive(me, src, msg, out);
-        self.finish(&before, me, out);
+    pub(super) fn is_majority(&self, servers: usize) -> bool {
+        servers > self.params.servers / 2
     }
-
-    fn on_timeout(&self, _: Id, me: &mut Box<ServerState>, timer: &Timer, out: &mut Out<Commands>) {
-        let before = me.clone();
-        match timer {
-            Timer::Lead => self.lead(me, out),
-            Timer::Leave => self.leave(me, out),
-            Timer::Elect => self.elect(me, out),
-            Timer::Write => self.write_history(me, out),
-            Timer::Resend => {}
-        }
-        self.finish(&before, me, out);
-    }
-}
-
-/// The part of a server's state that is on disk. With `parallel_write` the end of a primary's history may be missing.
-fn on_disk(me: &ServerState) -> Durable {
-    let mut durable = me.durable.clone();
-    if let Role::Leading { written: Some(written), .. } = me.role {
-        durable.history.truncate(written);
-    }
-    durable
 }

@@ -1,29 +1,16 @@
-//! The state of a server.
+//! The parts of the state of a server.
 
 use std::collections::BTreeMap;
 
 use quorate::{Id, Rename};
 use serde::Serialize;
 
+use super::Server;
 use super::message::{Epoch, History, Link, Standing, Vote};
-use super::stored::Durable;
-
-/// A server's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub struct ServerState {
-    /// The state that survives a crash.
-    pub durable: Durable,
-    /// How many transactions of the history it has delivered.
-    pub delivered: usize,
-    /// Its status.
-    pub role: Role,
-    /// Its state in the fast election; `None` with the oracle.
-    pub election: Option<Election>,
-}
 
 /// The role of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
-pub enum Role {
+pub enum Status {
     /// It looks for a leader.
     Looking,
     /// It is connected to a leader.
@@ -114,31 +101,31 @@ pub struct Election {
     pub elected: Option<Id>,
 }
 
-impl ServerState {
+impl Server {
     /// The epoch in which it leads, once a quorum has accepted the epoch and the server has sent its history.
     pub fn leads(&self) -> Option<Epoch> {
         match self.role {
-            Role::Leading { phase: Phase::Synchronization | Phase::Broadcast, epoch, .. } => epoch,
-            Role::Leading { phase: Phase::Discovery, .. } | Role::Looking | Role::Following { .. } => None,
+            Status::Leading { phase: Phase::Synchronization | Phase::Broadcast, epoch, .. } => epoch,
+            Status::Leading { phase: Phase::Discovery, .. } | Status::Looking | Status::Following { .. } => None,
         }
     }
 
     /// Whether it takes part in the fast election: it looks for a leader, and has not found one yet.
     pub fn looks_for(&self) -> bool {
         let is_open = self.election.as_ref().is_some_and(|election| election.elected.is_none());
-        matches!(self.role, Role::Looking) && is_open
+        matches!(self.role, Status::Looking) && is_open
     }
 
     /// Its phase, if it is not looking.
     pub fn phase(&self) -> Option<Phase> {
         match self.role {
-            Role::Looking => None,
-            Role::Following { phase, .. } | Role::Leading { phase, .. } => Some(phase),
+            Status::Looking => None,
+            Status::Following { phase, .. } | Status::Leading { phase, .. } => Some(phase),
         }
     }
 
     /// Whether it leads and takes requests.
     pub fn is_primary(&self) -> bool {
-        matches!(self.role, Role::Leading { phase: Phase::Broadcast, .. })
+        matches!(self.role, Status::Leading { phase: Phase::Broadcast, .. })
     }
 }

@@ -3,10 +3,7 @@
 use quorate::Rename;
 use serde::Serialize;
 
-use super::message::{Epoch, History, Msg, Timer, Zxid};
-
-/// The commands that a role can issue.
-pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
+use super::message::{Epoch, History, Zxid};
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
