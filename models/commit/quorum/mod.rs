@@ -1,6 +1,12 @@
 //! Quorum-based commit: three-phase commit that tolerates partitions. No site decides without a quorum, so a minority
 //! waits and never contradicts the majority.
 //!
+//! How can a transaction end while the network is split, without two different outcomes?
+//!
+//! All three sites vote Yes, and the coordinator is cut off before its PreCommit arrives. The two participants elect
+//! one of them. Neither has prepared a commit, so they prepare an abort, and decide it. The coordinator cannot commit:
+//! it needs a quorum, and each quorum includes a site that has left its election.
+//!
 //! # Source
 //!
 //! D. Skeen, *A Quorum-Based Commit Protocol* (1982) \[S82\]; I. Keidar and D. Dolev, *Increasing the Resilience of
@@ -48,178 +54,115 @@
 mod properties;
 mod site;
 
-use std::collections::BTreeSet;
-
-use quorate::model::{
-    Assumption, Deviations, Environment, Facts, Gather, Hints, Property, Protocol, ProtocolInfo, Reductions, Roster,
-    Step, Symmetry,
-};
-use quorate::{Id, Rename, deviations, params};
-use serde::Serialize;
-
-pub use site::{Duty, Phase, Record, Site, SiteState};
+use quorate::model::{Assumption, Environment, Facts, Gather, Hints, Step, Symmetry};
 
 use super::decision::{Outcome, Vote};
 use super::ledger::{Excuse, Fact, Ledger};
+pub use site::{Duty, Phase, Record};
 
-params! {
+quorate::protocol! {
+    /// Quorum-based commit.
+    pub protocol QuorumCommit;
+    source "Skeen, A Quorum-Based Commit Protocol (1982); Keidar and Dolev, Increasing the Resilience of Distributed \
+            and Replicated Database Systems (1998)";
+    modelled "One transaction, votes, attempts to commit and to abort, recoveries that any site may begin at any \
+              moment, crashes, restarts from the log, partitions.";
+    left_out "The election (a site stands with the number after its own), weights of votes, other transactions (they \
+              share nothing with this one), the work of the transaction (a non-deterministic choice between Yes and \
+              No).";
+
     /// How many sites take part, and how many elections there are.
-    pub struct Params {
+    params {
         /// Number of participants; with the coordinator they are the sites.
-        pub participants: usize = 2, in 1..=6;
+        participants = 2 in 1..=6,
         /// How many elections there are after the first, whose coordinator is given.
-        pub elections: usize = 1, in 0..=4;
+        elections = 1 in 0..=4,
         /// Whether the run starts with two open attempts. All have voted Yes, and the coordinator attempts to commit.
         /// The participants have elected the first of them, which attempts to abort.
-        pub contested: bool = false;
+        contested = false,
     }
-}
 
-deviations! {
     /// Mistakes of a site.
-    pub enum Deviation {
+    deviations {
         /// A candidate decides alone, from its own state.
-        NoQuorum = "no-quorum" breaks "agreement";
+        NoQuorum breaks agreement,
         /// An outcome is decided when one site less than a quorum has prepared it.
-        DecideEarly = "decide-early" breaks "agreement";
+        DecideEarly breaks agreement,
         /// A recovery commits if any site is in pre-commit, even if a later attempt was to abort.
-        AnyCommittable = "any-committable" breaks "agreement";
+        AnyCommittable breaks agreement,
         /// A recovery commits only if all sites that join are in pre-commit.
-        AllCommittable = "all-committable" breaks "agreement";
+        AllCommittable breaks agreement,
         /// A site follows an attempt of an election that it has left.
-        ObeyEarlier = "obey-earlier" breaks "agreement";
+        ObeyEarlier breaks agreement,
         /// A site does not log the attempt that it has prepared.
-        AttemptNotLogged = "attempt-not-logged" breaks "agreement";
+        AttemptNotLogged breaks agreement,
         /// The coordinator continues with the votes of a quorum.
-        VotesOfQuorum = "votes-of-quorum" breaks "commit-validity";
+        VotesOfQuorum breaks commit_validity,
         /// The coordinator aborts at the first Yes.
-        AbortAtYes = "abort-at-yes" breaks "abort-validity";
+        AbortAtYes breaks abort_validity,
         /// A site aborts when it suspects other sites, regardless of its state.
-        AbortOnSuspicion = "abort-on-suspicion" breaks "agreement";
+        AbortOnSuspicion breaks agreement,
         /// A candidate continues its recovery after it has voted No.
-        KeepStanding = "keep-standing" breaks "irrevocable";
+        KeepStanding breaks irrevocable,
         /// An elected site that learns the outcome from another or by its own No does not send it to the others.
-        KeepOutcome = "keep-outcome" breaks "outcome-spreads";
+        KeepOutcome breaks outcome_spreads,
         /// A candidate waits until all sites have joined.
-        WaitForAll = "wait-for-all" breaks "progress";
-    }
-}
-
-/// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
-pub enum Msg {
-    /// Coordinator to participant: vote.
-    CanCommit,
-    /// Participant to coordinator.
-    Vote(Vote),
-    /// To all: join the election with this number.
-    Elect(usize),
-    /// To the candidate: the sender has joined, and this is its log.
-    Joined(Record),
-    /// To all: prepare this outcome, in the attempt of this election.
-    Prepare(usize, Outcome),
-    /// The reply: the sender has prepared the attempt of this election.
-    Prepared(usize),
-    /// To all: this is the outcome.
-    Decide(Outcome),
-}
-
-/// Commitment of one transaction by quorums.
-#[derive(Clone, Debug)]
-pub struct QuorumCommit {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl QuorumCommit {
-    /// The coordinator's id.
-    const COORDINATOR: usize = 0;
-
-    fn participants(&self) -> BTreeSet<Id> {
-        (1..=self.params.participants).map(Id::from).gather()
+        WaitForAll breaks progress,
     }
 
+    /// A message.
+    #[derive(Copy)]
+    enum Msg {
+        /// Coordinator to participant: vote.
+        CanCommit,
+        /// Participant to coordinator.
+        Vote(Vote),
+        /// To all: join the election with this number.
+        Elect(usize),
+        /// To the candidate: the sender has joined, and this is its log.
+        Joined(Record),
+        /// To all: prepare this outcome, in the attempt of this election.
+        Prepare(usize, Outcome),
+        /// The reply: the sender has prepared the attempt of this election.
+        Prepared(usize),
+        /// To all: this is the outcome.
+        Decide(Outcome),
+    }
+
+    /// The timeout at which a site suspects the others and starts an election.
+    #[derive(Copy)]
+    struct Overdue;
+
+    /// The only timer.
+    type Timer = Overdue;
+
+    /// The vote of a participant.
+    type Choice = Vote;
+
+    require !params.contested || (params.participants >= 2 && params.elections > 0),
+        "`contested` needs at least 2 participants and 1 election";
+    /// The number of sites.
+    let sites: usize = 1 + params.participants;
     /// The size of a quorum. Any two quorums intersect.
-    fn quorum(&self) -> usize {
-        let sites = 1 + self.params.participants;
-        sites / 2 + 1
-    }
-}
+    let quorum: usize = sites / 2 + 1;
 
-impl Protocol for QuorumCommit {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "quorum-commit",
-        title: "Quorum-based commit",
-        source: "Skeen, A Quorum-Based Commit Protocol (1982); Keidar and Dolev, Increasing the Resilience of Distributed and \
-                 Replicated Database Systems (1998)",
-        modelled: "One transaction, votes, attempts to commit and to abort, recoveries that any site may begin at any \
-                   moment, crashes, restarts from the log, partitions.",
-        left_out: "The election (a site stands with the number after its own), weights of votes, other transactions \
-                   (they share nothing with this one), the work of the transaction (a non-deterministic choice between \
-                   Yes and No).",
+    /// A site: the coordinator or a participant.
+    role coordinator: Site {
+        /// A copy of its log.
+        record: Record = Record { phase: Phase::Working, elected: (1, coordinator), attempted: 0 },
+        /// Its task as a candidate.
+        duty: Duty = Duty::None,
+    }
+    role participant: [Site; params.participants];
+    storage Record;
+    symmetric participant;
+    history Ledger = match params.contested {
+        true => Ledger { excuse: Some(Excuse::Overdue), ..Ledger::new(BTreeSet::new()) },
+        false => Ledger::new(participant.iter().copied().gather()),
     };
+    properties properties::properties();
 
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY;
-    const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Site;
-    type History = Ledger;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.contested && (params.participants < 2 || params.elections == 0) {
-            return Err("`contested` needs at least 2 participants and 1 election".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Site> {
-        let site = |me: usize| Site {
-            me: Id::from(me),
-            others: (0..=self.params.participants).filter(|other| *other != me).map(Id::from).collect(),
-            quorum: self.quorum(),
-            last_election: 1 + self.params.elections,
-            contested: self.params.contested,
-            deviations: self.deviations,
-        };
-        let participants = (1..=self.params.participants).map(site);
-        Roster::new().role("coordinator", [site(Self::COORDINATOR)]).role("participant", participants)
-    }
-
-    fn history(&self) -> Ledger {
-        match self.params.contested {
-            true => Ledger { excuse: Some(Excuse::Overdue), ..Ledger::new(BTreeSet::new()) },
-            false => Ledger::new(self.participants()),
-        }
-    }
-
-    fn observe(&self, step: &Step<'_, Site>, facts: &mut Facts<Fact>) {
-        properties::observe(step, facts);
-    }
-
-    /// Participants are interchangeable: any may be a candidate, and an election goes to the one that a quorum joins.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        (!self.params.contested).then(|| Symmetry::of_roles(&self.roster(), &["participant"]))
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::enough_resends()]
-    }
-
-    fn hints(_: &Self::Params, environment: &Environment) -> Hints {
-        Hints::default().conditional(
-            environment.has_faults(),
-            &["progress"],
-            "a quorum of live sites joins a candidate",
-        )
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::CanCommit => "can commit?",
             Msg::Vote(vote) => "vote {vote:?}",
@@ -236,4 +179,40 @@ impl Protocol for QuorumCommit {
             vote => "votes {vote:?}",
         }
     }
+
+    impl {
+        const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            properties::observe(step, facts);
+        }
+
+        /// Participants are interchangeable: any may be a candidate, and an election goes to the one that a quorum
+        /// joins.
+        fn symmetry(&self) -> Option<Symmetry<Self>> {
+            (!self.params.contested).then(|| Symmetry::of_roles(&self.roster(), &["participant"]))
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::enough_resends()]
+        }
+
+        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default().conditional(
+                environment.has_faults(),
+                &["progress"],
+                "a quorum of live sites joins a candidate",
+            )
+        }
+    }
 }
+
+impl QuorumCommit {
+    /// All sites except this one.
+    fn others(&self, site: Id) -> Vec<Id> {
+        [self.coordinator].iter().chain(self.participant).copied().filter(|other| *other != site).collect()
+    }
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<QuorumCommit>;

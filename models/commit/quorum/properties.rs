@@ -4,7 +4,8 @@ use quorate::Id;
 use quorate::model::{Assumption, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
-use super::{Duty, Msg, Phase, QuorumCommit, Record, Site};
+use super::site::{Duty, Phase, Record};
+use super::{Member, Msg, QuorumCommit, State};
 use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{Excuse, Fact, Ledger};
 use crate::commit::properties::{self, Deciding, Judged};
@@ -22,7 +23,7 @@ impl Judged for QuorumCommit {
 }
 
 /// Pushes the facts of a step: votes and reasons first, since what is decided in the same step may rest on them.
-pub(super) fn observe(step: &Step<'_, Site>, facts: &mut Facts<Fact>) {
+pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     // A crash may come between the vote and its message.
     if matches!(step.cause, Cause::Choose(Vote::No)) && step.sent.is_empty() {
         facts.push(Fact::Excused(Excuse::No));
@@ -80,9 +81,9 @@ struct Reading {
     attempted: usize,
 }
 
-fn read(_: &QuorumCommit, node: &Node<'_, Site>) -> Option<Reading> {
+fn read(_: &QuorumCommit, node: &Node<'_, Member>) -> Option<Reading> {
     let Record { phase, elected, attempted } = *node.storage?;
-    let stands = node.state.is_some_and(|state| state.duty != Duty::None);
+    let stands = node.state.is_some_and(|State::Site(site)| site.duty != Duty::None);
     Some(Reading { is_up: node.state.is_some(), stands, phase, elected, attempted })
 }
 
@@ -97,7 +98,7 @@ fn progress() -> Property<QuorumCommit> {
     Property::no_deadlock("progress", property).by_nodes(read, |protocol: &QuorumCommit, sites| {
         let standing = sites.iter().flatten().find(|site| {
             let has_joined = |other: &&Reading| other.is_up && other.elected == site.elected;
-            site.stands && sites.iter().flatten().filter(has_joined).count() >= protocol.quorum()
+            site.stands && sites.iter().flatten().filter(has_joined).count() >= protocol.quorum
         })?;
         let (number, who) = standing.elected;
         Some(Evidence::new(format!("{who:?} is the candidate of election {number} with a quorum, and never decides")))
@@ -129,7 +130,7 @@ pub(super) fn enough_resends() -> Assumption<QuorumCommit> {
 
 /// A site that is undecided after the last election has begun. It may join that election later, so it counts already.
 fn waits_in_last_election(protocol: &QuorumCommit, world: &World<'_, QuorumCommit>) -> Option<Evidence> {
-    let record = |node: &Node<'_, Site>| node.state.map(|state| state.record).or(node.storage.copied());
+    let record = |node: &Node<'_, Member>| node.state.map(|State::Site(site)| site.record).or(node.storage.copied());
 
     // The first election has the number 1. With `elections = 0` it is the only one, and the protocol has no recovery.
     let latest = world.nodes.iter().filter_map(record).map(|record| record.elected.0).max()?;
