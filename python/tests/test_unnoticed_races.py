@@ -40,6 +40,9 @@ class Sql(StoreCase):
         self.quorate("check model.py", 0)
         self.quorate(LOSS, 1, "Deadlock")
 
+        self.script('stores.Sql.one(rows={("t", 1): {"n": 0}, ("t", 2): {"n": 0}}, checks_connections=True)', body)
+        self.quorate(LOSS, 0, "locks that outlast their connection")
+
     def condition(self, text):
         head = f"nothing = None\ndef holds(row):\n    a = row['a']\n    return {text}"
         self.script('stores.Sql.one(rows={("t", 1): {"a": None, "b": None}})', 'await store.delete("t", 1, holds)', head)

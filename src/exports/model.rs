@@ -13,7 +13,7 @@ pub use quorate_core::model::{
     Facts, Fields, Gather, Hints, History, Idealisation, Ids, InFlightAcrossSides, InFlightAtCrash, LogInvariant,
     Losses, Measure, Member, Messages, NetworkKind, NoDeviation, NoOpDelivery, Node, Observable, Operations, ParamType,
     ParamValue, Parameter, Params, Partitions, Pauses, Permute, Property, PropertyBuilder, Protocol, ProtocolActor,
-    ProtocolInfo, Reductions, Refusal, Rename, Renaming, Retransmission, Role, Roster, SaveCompletion, SaveOutcome,
+    ProtocolInfo, Reductions, Refusal, Rename, Renaming, Retransmission, Roster, SaveCompletion, SaveOutcome,
     Sequential, Step, StepPropertyBuilder, StoragePart, Symmetry, Time, Timing, Topology, WithinSteps, World,
     WriteAhead, count_answers,
 };

@@ -43,7 +43,7 @@ mod params;
 mod property;
 mod protocol;
 mod reduction;
-mod role;
+mod commands;
 mod roster;
 mod rules;
 mod symmetry;
@@ -69,7 +69,7 @@ pub use protocol::{
     Retransmission, StepCondition, Symmetry, World,
 };
 pub use reduction::Reductions;
-pub use role::{Commands, Role, handle};
+pub use commands::Commands;
 pub use roster::{Member, Roster};
 pub use rules::Fields;
 pub use values::gather::Gather;

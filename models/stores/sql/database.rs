@@ -409,13 +409,18 @@ impl Database {
         self.connected.contains(&session)
     }
 
-    /// Whether others can notice that a session is open: it has a lock that they test, or a statement that has not ended.
+    /// Whether others can notice that a session is still open.
     ///
-    /// Without an observer, a locked row only delays the others, as the network can.
+    /// Without an observer, a locked row only delays them, as the network can. But a waiting statement may still commit by
+    /// itself, or close a cycle with the locks of its transaction.
     pub(crate) fn is_noticeable(&self, session: Session, observers: Observers) -> bool {
-        observers != Observers::None && self.tables.locks_of(session).next().is_some()
-            || self.holders().any(|(_, holder)| holder == session)
-            || self.waiting.iter().any(|pending| pending.session == session)
+        let has_locks = self.tables.locks_of(session).next().is_some();
+        let waits = self.waiting.iter().any(|pending| pending.session == session);
+        let is_in_block = self.transactions.get(&session).is_some_and(|it| it.phase != Phase::Single);
+
+        self.holders().any(|(_, holder)| holder == session)
+            || observers != Observers::None && (has_locks || waits)
+            || waits && (has_locks || !is_in_block)
     }
 
     /// Gives one number to the commits that no snapshot tells apart. Otherwise a loop of writes beside a statement that

@@ -92,8 +92,8 @@ def lose_connection(store: Any) -> None:
     _replace(requests, [])
 
     sessions = tuple([decode(fields["session"]) for it in requests if it.request for fields in it.request.json.values()])
-    lingering = {"lingers_as": number, "with_late_requests": encode(sessions)} if store._may_linger() else {}
-    if store._close_connection(lingering):
+    lingering = {"lingers_as": number, "with_late_requests": encode(sessions)}
+    if store._close_connection(lingering if requests or store._may_linger() else {}):
         _add(store, [it._replace(connection=number) for it in requests])
         _linger(store, number)
 

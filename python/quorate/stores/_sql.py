@@ -430,7 +430,8 @@ class Sql(Statements, Store):
     """`Sql.one(rows={("item", 1): {"version": 0}})`. A statement outside a transaction commits by itself.
 
     `any_order` bounds the [orders of rows](stores.md#the-order-of-rows), and `atomic_methods` allows
-    [methods with several statements](stores.md#scripts).
+    [methods with several statements](stores.md#scripts). With `checks_connections`, the server ends the sessions of a
+    [lost connection](stores.md#lost-connections) before it serves the client again, unless a commit is on its way.
     """
 
     _kind = "sql"
@@ -439,6 +440,7 @@ class Sql(Statements, Store):
     _calls_functions = True
     _any_order: int | None = None
     _has_atomic_methods = False
+    _checks_connections = False
     _method_refusal = (
         "a method of `Sql` runs several statements in one step, and a stored procedure does not. If nothing can come "
         "between them, as under a lock on the table, write `one(atomic_methods=True)`. Otherwise use `db.transaction()`"
@@ -451,7 +453,15 @@ class Sql(Statements, Store):
         super().__init_subclass__()
 
     @classmethod
-    def _configure(cls, rows: Any = None, any_order: int | None = None, atomic_methods: bool = False) -> dict[str, Any]:
+    def _configure(
+        cls,
+        rows: Any = None,
+        any_order: int | None = None,
+        atomic_methods: bool = False,
+        checks_connections: bool = False,
+    ) -> dict[str, Any]:
+        if type(checks_connections) is not bool:
+            refuse(f"`checks_connections` is True or False, not {checks_connections!r}")
         if any_order is not None and (type(any_order) is not int or not 1 <= any_order <= 8):
             refuse(f"`any_order` is a number of rows from 1 to 8, not {any_order!r}")
 
@@ -463,7 +473,7 @@ class Sql(Statements, Store):
                 refuse("a primary key cannot be None")
             first[key] = dict(dict.items(row))
         methods = {"_has_atomic_methods": True, "_method_refusal": None} if atomic_methods else {}
-        return {"_first_stored": first, "_any_order": any_order, **methods}
+        return {"_first_stored": first, "_any_order": any_order, "_checks_connections": checks_connections, **methods}
 
     @classmethod
     def _lost(cls, message: str) -> Exception:
@@ -472,8 +482,18 @@ class Sql(Statements, Store):
     @classmethod
     def _matters_late(cls, request: Any, session: Any) -> bool:
         """In a session, a plain read leaves nothing, and a rollback only does what the end of the session does."""
+        if cls._checks_connections:
+            return session is None or request[0] == "Commit"
         is_read = request[0] == "Rows" and request[1] == ("Select",) and _observers() != "OfWrites"
         return session is None or not (is_read or request[0] == "Rollback")
+
+    @classmethod
+    def _may_linger(cls) -> bool:
+        return not cls._checks_connections
+
+    @classmethod
+    def _omissions(cls) -> list[str]:
+        return ["locks that outlast their connection, by `Sql.one(checks_connections=True)`"] * cls._checks_connections
 
     def _offer_steps(self, choices: list[list[Any]]) -> None:
         """The commit of a single write takes up to one delay, if a statement can read the clock before it."""

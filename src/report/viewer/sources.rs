@@ -84,9 +84,7 @@ fn split(path: &str) -> (Vec<&str>, &str) {
 
 /// The handler in its source. Without the source it has only a name. `None` if it is part of the toolkit.
 fn find_handler(names: &Compiled, variants: &[String]) -> Option<Vec<Excerpt>> {
-    let (module, owner) = if names.role.contains("::") {
-        split(&names.role)
-    } else if names.actor.starts_with("quorate::short::") {
+    let (module, owner) = if names.actor.starts_with("quorate::short::") {
         // The actor of `protocol!` has the name of the role's type.
         (split(names.protocol).0, names.role.as_str())
     } else {

@@ -22,7 +22,7 @@ pub struct Compiled {
     pub protocol: &'static str,
     /// The path of the actor's type.
     pub actor: &'static str,
-    /// What the actor calls itself. For one of [`roles!`](crate::roles), the path of the role's type.
+    /// What the actor calls itself. For one of `protocol!`, the name of the role's type.
     pub role: String,
     /// The name of the state's struct or variant. Empty if it has none.
     pub state: String,
