@@ -13,7 +13,6 @@
 //! | `actor` | trait bounds for actors and their values |
 //! | `params` | parameters with bounds, defaults and documentation |
 //! | `deviation` | deliberate mistakes, and sets of them |
-//! | `role` | a role with handlers on its own state, and one actor of several roles |
 //! | `roster` | the members, by role |
 //! | `history` | what an observer records |
 //! | `operations` | calls of clients, and whether they are linearizable |
