@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::checker::Fingerprint;
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_peers};
 use stateright::{Expectation, Model, Property};
 
@@ -106,7 +107,7 @@ impl Model for Replication {
 /// Leases move between workers forever: states on the heap, and half of the steps lead back.
 pub(crate) struct Leases;
 
-#[derive(Clone, Debug, Default, Hash, PartialEq)]
+#[derive(Clone, Debug, Default, Hash, PartialEq, Fingerprint)]
 pub(crate) struct Table {
     owners: BTreeMap<u64, u64>,
     loads: BTreeMap<u64, usize>,

@@ -2,6 +2,7 @@
 //!
 //! `cargo bench --bench unmodified` takes the same arguments as the bench `peers`. It prints how many times as fast
 //! quorate is in CPU time, and how many times as much memory stateright takes. For two threads it compares wall time.
+//! Plain models also run with `.fingerprints()`. All sides have the system's allocator.
 
 mod measure;
 mod models;
@@ -25,6 +26,7 @@ use stateright::{Checker, Model};
 
 const OURS: &str = "ours";
 const TWO_THREADS: &str = "two-threads";
+const FINGERPRINTS: &str = "fingerprints";
 const BFS: &str = "spawn_bfs";
 const DFS: &str = "spawn_dfs";
 
@@ -37,7 +39,7 @@ struct Case {
 
 /// A macro, because a generic function would hide an `ActorModel` from quorate.
 macro_rules! case {
-    ($name:literal, $model:expr $(, $depth:literal)?) => {
+    ($name:literal, $model:expr $(, $depth:literal)? $(; $faster:ident)?) => {
         Case {
             name: $name,
             search: |side| {
@@ -47,6 +49,7 @@ macro_rules! case {
                     BFS => theirs().spawn_bfs().join().unique_state_count(),
                     DFS => theirs().spawn_dfs().join().unique_state_count(),
                     TWO_THREADS => ours().threads(2).spawn_bfs().join().unique_state_count(),
+                    $(FINGERPRINTS => ours().$faster().spawn_bfs().join().unique_state_count(),)?
                     _ => ours().spawn_bfs().join().unique_state_count(),
                 }
             },
@@ -62,9 +65,9 @@ const CASES: &[Case] = &[
     case!("actors/raft", Raft { servers: 3 }.actor_model(Unordered, 0), 11),
     case!("actors/poll", models::poll(4)),
     case!("actors/one-actor", Hoard { counters: 9, limit: 3, falters_at: None }.actor_model()),
-    case!("plain/counters", models::Counters),
-    case!("plain/replication", models::Replication),
-    case!("plain/leases", models::Leases),
+    case!("plain/counters", models::Counters; fingerprints),
+    case!("plain/replication", models::Replication; fingerprints),
+    case!("plain/leases", models::Leases; fingerprints),
 ];
 
 /// The depth-first search of stateright keeps a path for each waiting state. In these models that takes gigabytes.
@@ -78,7 +81,8 @@ fn main() {
     let mut ratios = BTreeMap::<_, Vec<_>>::new();
     for Case { name, .. } in CASES.iter().filter(|case| request.includes(case.name)) {
         let theirs: &[&str] = if TOO_DEEP_FOR_DFS.contains(name) { &[BFS] } else { &[BFS, DFS] };
-        let sides = [&[OURS], theirs, &[TWO_THREADS]].concat();
+        let ours: &[&str] = if name.starts_with("plain/") { &[OURS, FINGERPRINTS] } else { &[OURS] };
+        let sides = [ours, theirs, &[TWO_THREADS]].concat();
         let round = |_| BTreeMap::from_iter(sides.iter().map(|side| (*side, send_out(name, side))));
         let rounds: Vec<_> = (0..request.round_count).map(round).collect();
         let ratio = |one, other, value: fn(Took) -> f64| {
@@ -89,14 +93,18 @@ fn main() {
         println!("{name}: {count} states, {rate:.0}/s, {peak_mib:.0} MiB");
         // With a limit on depth, a depth-first search misses states.
         for side in theirs.iter().copied().filter(|side| rounds[0][side].count == count) {
-            let faster = ratio(OURS, side, |took| took.rate);
-            let smaller = ratio(side, OURS, |took| took.peak_mib);
-            println!("  against {side}: speed {faster:.1} times, memory {smaller:.2} times");
-            ratios.entry((name.split('/').next().unwrap_or_default(), side)).or_default().push((faster, smaller));
+            for own in ours.iter().copied() {
+                let faster = ratio(own, side, |took| took.rate);
+                let smaller = ratio(side, own, |took| took.peak_mib);
+                println!("  {own} against {side}: speed {faster:.1} times, memory {smaller:.2} times");
+
+                let group = name.split('/').next().unwrap_or_default();
+                ratios.entry((group, own, side)).or_default().push((faster, smaller));
+            }
         }
         println!("  two threads against one: {:.1} times", ratio(TWO_THREADS, OURS, |took| took.wall_rate));
     }
-    for ((group, side), ratios) in ratios {
-        println!("{group} against {side}, {}", means(&ratios));
+    for ((group, own, side), ratios) in ratios {
+        println!("{group}: {own} against {side}, {}", means(&ratios));
     }
 }

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
-use quorate::checker::{Design, Fair, model_entry};
+use quorate::checker::{Design, Fair, Fingerprint, model_entry};
 use quorate::model::Deviations;
 use quorate::stateright::Model;
 
@@ -15,7 +15,7 @@ use quorate::stateright::Model;
 type Name = usize;
 type Epoch = u8;
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Fingerprint)]
 pub struct State {
     controller: Controller,
     replicas: Vec<Replica>,
@@ -23,14 +23,14 @@ pub struct State {
     committed: BTreeSet<(usize, Epoch)>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Fingerprint)]
 struct Controller {
     epoch: Epoch,
     leader: Name,
     in_sync: BTreeSet<Name>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Fingerprint)]
 struct Replica {
     epoch: Epoch,
     role: Role,
@@ -44,7 +44,7 @@ struct Replica {
     stored: BTreeMap<Name, usize>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Fingerprint)]
 enum Role {
     /// A follower whose log may have entries that its leader lacks.
     #[default]
@@ -253,6 +253,7 @@ fn permutations(count: usize) -> Vec<Vec<Name>> {
 pub fn design(size: Size, bugs: Deviations<Bug>) -> Design<InSync> {
     let names = 0..size.replicas;
     Design::new(InSync { size, bugs })
+        .fingerprints()
         .always("in-sync replicas are complete", |_, state| {
             state.controller.in_sync.iter().all(|name| state.has_all_committed(*name))
         })

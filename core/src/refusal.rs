@@ -112,6 +112,15 @@ impl Breakdown {
         }
     }
 
+    /// Unwinds again, and prints nothing.
+    #[cold]
+    pub(crate) fn raise(self) -> ! {
+        match self {
+            Self::Panic(message) => std::panic::resume_unwind(Box::new(message)),
+            Self::Refusal(refusal) => refusal.raise(),
+        }
+    }
+
     /// The refusal, if it is one.
     pub fn refusal(&self) -> Option<&Refusal> {
         if let Self::Refusal(refusal) = self { Some(refusal) } else { None }

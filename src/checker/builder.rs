@@ -10,8 +10,8 @@ use std::time::Duration;
 use quorate_core::auto::Accepted;
 use quorate_core::cluster::Entry;
 use quorate_core::foreign::{
-    ActorEntry, Boundary, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
-    SharedActor, SharedHistory,
+    ActorEntry, Boundary, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Fingerprint,
+    FingerprintOf, Helper, Route, SharedActor, SharedHistory, fingerprint_of,
 };
 use quorate_core::model::{ParamValue, Params};
 use quorate_core::system::Level;
@@ -31,6 +31,7 @@ pub trait Quorate: Model {
             options: CheckOptions::default(),
             visitor: None,
             fairness: None,
+            fingerprint: None,
             allows_incomplete: false,
             reads: DeclaredReads::default(),
             accepted: Accepted::default(),
@@ -56,6 +57,7 @@ pub struct QuorateBuilder<M: Model> {
     options: CheckOptions,
     visitor: Option<Visitor<M>>,
     fairness: Option<Level>,
+    fingerprint: Option<FingerprintOf<M::State>>,
     allows_incomplete: bool,
     reads: DeclaredReads,
     accepted: Accepted,
@@ -115,6 +117,15 @@ impl<M: Model> QuorateBuilder<M> {
     pub fn fairness(self, level: Level) -> Self {
         Self { fairness: Some(level), ..self }
     }
+
+    /// Takes states with the same [fingerprint](trait@Fingerprint) for equal, without comparing them. That is faster, and
+    /// needs less memory. Among a billion states, the odds that two have the same one are below 1 in 10^11.
+    pub fn fingerprints(self) -> Self
+    where
+        M::State: Fingerprint,
+    {
+        Self { fingerprint: Some(fingerprint_of), ..self }
+    }
 }
 
 impl<M: Checkable> QuorateBuilder<M> {
@@ -171,13 +182,15 @@ pub trait SpawnModel<M: Model>: Sized {
 impl<M: Checkable> SpawnModel<M> for QuorateBuilder<M> {
     #[track_caller]
     fn spawn_bfs(self) -> QuorateChecker<M> {
-        self.spawn(Route::plain)
+        let fingerprint = self.fingerprint;
+        self.spawn(|model| Route::plain(model, fingerprint))
     }
 
     #[cfg(feature = "explorer")]
     #[track_caller]
     fn serve(self, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>> {
-        self.explore(Route::plain, addresses)
+        let fingerprint = self.fingerprint;
+        self.explore(|model| Route::plain(model, fingerprint), addresses)
     }
 }
 
@@ -282,12 +295,12 @@ pub fn actor_entry<P: Params, A: SharedActor, C: Send + Sync + 'static, H: Share
     )
 }
 
-/// Of the builder's options, only its fairness counts.
+/// Of the builder's options, only its fairness and its fingerprints count.
 impl<M: DesignModel> IntoDesign for QuorateBuilder<M> {
     type Model = M;
 
     fn into_design(self) -> Design<M> {
-        let design = Design::new(self.model);
+        let design = Design::new(self.model).with_fingerprint(self.fingerprint);
         match self.fairness {
             Some(level) => design.with_level(level),
             None => design,

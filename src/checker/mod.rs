@@ -48,7 +48,9 @@ mod spawned;
 
 pub use builder::{Quorate, QuorateBuilder, SpawnModel, actor_entry};
 pub use design::{BuildDesign, model_entry};
-pub use quorate_core::foreign::{Design, Fair, Truth};
+pub use quorate_core::foreign::{Design, Fair, Fingerprint, Truth};
 /// The argument of [`QuorateBuilder::fairness`].
 pub use quorate_core::system::Level as FairnessLevel;
+#[doc(inline)]
+pub use quorate_macros::Fingerprint;
 pub use spawned::QuorateChecker;

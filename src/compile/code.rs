@@ -80,12 +80,13 @@ impl Code {
         let direct = self.build_directly(&self.path().to_string_lossy(), needs_original, tools)?;
         let Self::Crate(package) = self else { return Ok(direct.expect("a file needs no cargo")) };
 
-        let built = direct.or_else(|reason| {
+        let mut built = direct.or_else(|reason| {
             let name = Some(package.name()).filter(|name| !name.is_empty()).unwrap_or("the crate");
             tools.note(&visible(&format!("cargo builds {name}, because {reason}")));
             cargo::build(package, tools)
         })?;
-        Ok(Built { variables: Configuration::read(&package.folder, tools.variables).environment(), ..built })
+        built.variables.extend(Configuration::read(&package.folder, tools.variables).environment());
+        Ok(built)
     }
 
     /// Compiles into the cache's folder for `key`. `None` for a crate that needs cargo.

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
+use super::allocator;
 use super::cache::{BuildFolder, MODELS, digest, time_of_command};
 use super::engine::{Engine, assignment};
 use super::error::BuildError;
@@ -33,7 +34,7 @@ pub(crate) struct Built {
     pub(crate) sources: Vec<PathBuf>,
     /// Whether it has quorate's feature `cli`.
     pub(crate) has_cli: bool,
-    /// What cargo's configuration adds to the environment in which it runs.
+    /// What its allocator and cargo's configuration add to the environment in which it runs.
     pub(crate) variables: BTreeMap<String, String>,
 }
 
@@ -81,7 +82,9 @@ pub(super) fn build(sources: &Sources<'_>, key: &str, tools: &mut Tools<'_>) -> 
         }
     };
 
-    Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables: BTreeMap::new() })
+    let (name, value) = allocator::VARIABLE;
+    let variables = BTreeMap::from([(name.to_owned(), value.to_owned())]);
+    Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables })
 }
 
 /// Compiles the crate's library, if it has one, and then `program`. Returns what the compiler has read. `earlier` is
@@ -94,7 +97,7 @@ fn compile(
     tools: &mut Tools<'_>,
 ) -> Result<Inputs, BuildError> {
     let Sources { recipe, folder, compiler, likely } = sources;
-    let engine = Engine::find(recipe.origin.as_ref(), folder, compiler, tools)?;
+    let mut engine = Engine::find(recipe.origin.as_ref(), folder, compiler, tools)?;
     cache.begin_build()?;
     let before = Before::of(folder, earlier.into_iter().chain(likely.iter().cloned()), cache.now()?);
 
@@ -102,6 +105,10 @@ fn compile(
     let out = cache.path.join("out");
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
     let _ = writeln!(tools.log, "{}", paint(FAINT, format!("compiling {}", visible(&recipe.title))));
+
+    if engine.has(allocator::LIBRARY) && allocator::is_wanted(likely) {
+        add_allocator(&mut engine, folder, cache, tools)?;
+    }
 
     let mut calls = Vec::new();
     let mut for_main = call(recipe, &engine, folder, &out, tools);
@@ -126,6 +133,28 @@ fn compile(
     let linked = out.join(name).with_extension(std::env::consts::EXE_EXTENSION);
     std::fs::rename(linked, program).map_err(BuildError::at(program))?;
     Ok(inputs)
+}
+
+/// Compiles the crate that declares the [allocator], and puts it in the place of the engine's `quorate`.
+fn add_allocator(
+    engine: &mut Engine,
+    folder: &Path,
+    cache: &BuildFolder,
+    tools: &mut Tools<'_>,
+) -> Result<(), BuildError> {
+    cache.write("allocator.rs", allocator::SOURCE)?;
+    let out = cache.path.join("allocator");
+    std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
+
+    let mut rustc = tools.rustc(folder);
+    rustc.args(OPTIONS).args(["--crate-name=quorate", "--crate-type=lib", "--edition=2024", "-Copt-level=3"]);
+    // Both crates have one name, so their symbols need another difference.
+    rustc.arg("-Cmetadata=allocator").arg("--out-dir").arg(&out).arg(cache.path.join("allocator.rs"));
+    engine.offer(&["quorate", allocator::LIBRARY], &mut rustc);
+    tools.run(rustc)?;
+
+    engine.replace("quorate", out.join("libquorate.rlib"));
+    Ok(())
 }
 
 /// A call of the compiler that writes into `out`. It still lacks its source file.

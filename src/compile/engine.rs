@@ -78,6 +78,17 @@ impl Engine {
         }
     }
 
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.libraries.iter().any(|(own, _)| own == name)
+    }
+
+    /// Offers another file under the name of one of its libraries.
+    pub(super) fn replace(&mut self, name: &str, file: PathBuf) {
+        let (replaced, others): (Vec<_>, _) = self.libraries.drain(..).partition(|(own, _)| own == name);
+        self.folders.extend(replaced.iter().filter_map(|(_, file)| Some(file.parent()?.to_owned())));
+        self.libraries = [others, vec![(name.to_owned(), file)]].concat();
+    }
+
     fn of_installation(linked: Linked) -> Self {
         Self {
             libraries: linked.libraries.iter().map(|&(name, file)| (name.to_owned(), file.into())).collect(),

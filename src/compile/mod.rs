@@ -25,9 +25,11 @@
 //! | `manifest`, `profile`, `config` | rule 1, for the manifest, its profile and lints, and cargo's configuration |
 //! | `engine` | rule 2 |
 //! | `direct`, `inputs` | the calls of the compiler; rule 3 |
+//! | `allocator` | the allocator of a design |
 //! | `cargo` | builds through cargo; rule 3 for those |
 //! | `tools`, `cache`, `error` | running the compiler and cargo; the folders of builds; what can go wrong |
 
+mod allocator;
 mod cache;
 mod cargo;
 mod code;

@@ -71,6 +71,10 @@ impl Outline {
         self.has("model_entry")
     }
 
+    pub(super) fn has_allocator(&self) -> bool {
+        self.has("global_allocator")
+    }
+
     pub(super) fn has_main(&self) -> bool {
         self.occurrences("fn main").chain(self.occurrences("main !")).any(|words| words[0].depth == 0)
     }

@@ -84,7 +84,8 @@ impl TransitionSystem for AnyCluster {
             confirmation: self,
             log: self,
             classes: None,
-            representatives: None,
+            expansion: None,
+            recorded: None,
             repeats: Some(self.steps.graphs().repeats()),
         }
     }

@@ -54,7 +54,8 @@ pub(super) fn evaluate_everywhere(
 
 /// Whether the test of a design's symmetry has exhausted the memory. It keeps states of the model, which no table counts.
 pub(super) fn has_outgrown(system: &(impl TransitionSystem + ?Sized), memory: &Meter) -> bool {
-    system.internals().representatives.is_some() && memory.is_exhausted()
+    let internals = system.internals();
+    internals.expansion.is_some() && internals.merging.is_quotient() && memory.is_exhausted()
 }
 
 /// Verifies the reductions. The limit on time counts from now, and only a new interruption ends it at once.

@@ -3,6 +3,8 @@
 //! The search stores no parent pointers. A backward pass over the levels keeps the states that lie on a shortest path
 //! to a finding. A forward pass then takes the smallest action at each state. So the path is the same for any number of
 //! threads, and costs no memory until it is needed.
+//!
+//! A system whose steps are expensive [records](crate::system::RecordedSteps) them, and does the backward pass itself.
 
 use std::sync::Arc;
 
@@ -28,6 +30,10 @@ pub(super) type States = HashSet<Box<[Word]>, FxBuildHasher>;
 
 /// The smallest shortest path to some state of each target, in the order of the targets.
 pub(super) fn retrace(system: &dyn Explain, levels: &[Arc<Level>], targets: &[Option<&Target>]) -> Vec<Option<Path>> {
+    if let Some(paths) = along_recorded_steps(system, targets) {
+        return paths;
+    }
+
     // By target, then by distance from the start: states on a shortest path.
     let mut ways: Vec<Vec<States>> = (targets.iter())
         .map(|target| match target {
@@ -46,6 +52,17 @@ pub(super) fn retrace(system: &dyn Explain, levels: &[Arc<Level>], targets: &[Op
         }
     }
     ways.iter().map(|way| (!way.is_empty()).then(|| walk(system, way))).collect()
+}
+
+/// The same paths without the levels. `None` unless the system has recorded all its steps.
+fn along_recorded_steps(system: &dyn Explain, targets: &[Option<&Target>]) -> Option<Vec<Option<Path>>> {
+    let recorded = system.internals().recorded?;
+    let path_to = |Target { depth, states }: &Target| {
+        let distances = recorded.distances(states)?;
+        let is_on_way = |at: usize, state: &[Word]| distances.get(state[0] as usize) == Some(&((depth - at) as u32));
+        Some(follow(system, *depth, &is_on_way))
+    };
+    targets.iter().map(|target| target.map_or(Some(None), |target| path_to(target).map(Some))).collect()
 }
 
 /// The states of a level with a step onto a shortest path to a target, with the target's index.
@@ -80,20 +97,25 @@ fn leading_on(system: &dyn Explain, level: &Level, ways: &[Vec<States>], depth: 
 /// The path ends early at a state that lacks a step of its representative. Only a symmetry that is tested and not verified
 /// can have such a flaw, and [confirming](crate::system::PathConfirmation::confirm_path) the path reports it.
 pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
-    let is_on = |states: &States, state: &[Word]| {
+    follow(system, way.len() - 1, &|depth, state| way[depth].contains(state))
+}
+
+/// Like [`walk`]. `is_on_way` says whether the path may have a state after so many steps.
+fn follow(system: &dyn Explain, step_count: usize, is_on_way: &dyn Fn(usize, &[Word]) -> bool) -> Path {
+    let is_on = |depth: usize, state: &[Word]| {
         if !system.internals().merging.is_quotient() {
-            return states.contains(state);
+            return is_on_way(depth, state);
         }
         let mut representative: Box<[Word]> = state.into();
         system.internals().merging.represent(&mut representative);
-        states.contains(&representative)
+        is_on_way(depth, &representative)
     };
-    let start = system.initial().into_iter().find(|state| is_on(&way[0], state));
+    let start = system.initial().into_iter().find(|state| is_on(0, state));
     // The search has come from an initial state, so only a model that does not repeat its steps leaves none.
     let mut states = vec![start.unwrap_or_else(|| Refusal::of_two_results().raise())];
     let mut steps = Vec::new();
     let mut successors = Successors::default();
-    for ahead in &way[1..] {
+    for ahead in 1..=step_count {
         let here = states.last().expect("there is a start");
         system.successors(here, &mut successors);
         let after = |index: usize| {

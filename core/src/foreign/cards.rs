@@ -1,7 +1,24 @@
-//! The properties of a stateright model get names for command lines and specs: `election safety` becomes `election-safety`.
+//! The properties of a stateright model in the terms of the engine.
+//!
+//! They get names for command lines and specs: `election safety` becomes `election-safety`.
+
+use stateright::{Expectation, Model, Property};
 
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::system::{PropertyCard, PropertyKind, PropertySet};
+
+pub(super) fn kind_of(expectation: &Expectation) -> PropertyKind {
+    match expectation {
+        Expectation::Always => PropertyKind::Always,
+        Expectation::Sometimes => PropertyKind::Sometimes,
+        Expectation::Eventually => PropertyKind::Eventually,
+    }
+}
+
+/// Whether a state violates an `always`, satisfies a `sometimes`, or misses the goal of an `eventually`.
+pub(super) fn finds<M: Model>(property: &Property<M>, model: &M, state: &M::State) -> bool {
+    (property.condition)(model, state) == matches!(property.expectation, Expectation::Sometimes)
+}
 
 /// A card for each property, given by its text and its kind. Equal names are numbered.
 ///

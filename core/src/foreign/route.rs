@@ -7,7 +7,8 @@ use stateright::{CheckerVisitor, Model};
 
 use super::actors::{ActorSpace, Actors, ErasedActors, SharedActor, SharedHistory, environment};
 use super::check::{self, Ask, CheckFailure, Checkable, Conclusion, Help, Helper, ModelRun, Monitor, TypedSpace};
-use super::plain::PlainSpace;
+use super::design::PlainSpace;
+use super::fingerprint::FingerprintOf;
 use super::presenter::{OneNode, Presenter};
 use super::replay::Replay;
 use crate::model::Environment;
@@ -23,6 +24,7 @@ pub struct Route<M: Model> {
     model: Arc<M>,
     actor_space: Option<NewSpace<M>>,
     presenter: Arc<dyn Presenter<M>>,
+    fingerprint: Option<FingerprintOf<M::State>>,
     environment: Option<Environment>,
     fairness: Level,
     helper: Option<Box<Helper>>,
@@ -36,6 +38,7 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
             presenter: Arc::new(Actors::named(model.actors.iter().map(Actor::name))),
             model,
             helper,
+            fingerprint: None,
             actor_space: Some(|model, monitor, fairness| Box::new(ActorSpace::new(model, monitor, fairness))),
             fairness: FAIRNESS_OF_ACTORS,
         }
@@ -44,13 +47,21 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
 
 impl<M: Checkable> Route<M> {
     /// The route for any model.
-    pub fn plain(model: M) -> Self {
+    pub fn plain(model: M, fingerprint: Option<FingerprintOf<M::State>>) -> Self {
         let (presenter, fairness): (Arc<dyn Presenter<M>>, _) = match ErasedActors::of::<M>() {
             Some(actors) => (Arc::new(actors), FAIRNESS_OF_ACTORS),
             // Any action may stand for a fault, so none has a claim to be taken.
             None => (Arc::new(OneNode), Level::Progress),
         };
-        Self { model: Arc::new(model), actor_space: None, presenter, environment: None, fairness, helper: None }
+        Self {
+            model: Arc::new(model),
+            actor_space: None,
+            presenter,
+            fingerprint,
+            environment: None,
+            fairness,
+            helper: None,
+        }
     }
 
     /// Replaces the default fairness, if there is another.
@@ -102,8 +113,11 @@ impl<M: Checkable> Route<M> {
                 end => return end,
             }
         }
-        let space = || PlainSpace::new(model, &*self.presenter, monitor, self.fairness);
-        check::check(model, &|| Box::new(space()), self.fairness, monitor, visitor, None)
+        check::check(model, &|| self.plain_space(monitor), self.fairness, monitor, visitor, None)
+    }
+
+    fn plain_space<'a>(&'a self, monitor: &'a Monitor) -> Box<dyn TypedSpace<M::State> + 'a> {
+        Box::new(PlainSpace::new(&self.model, self.fingerprint, &*self.presenter, monitor, self.fairness))
     }
 
     /// Builds the runs of the examples that a check has left [unbuilt](Conclusion::unbuilt), indexed by property. The
@@ -116,7 +130,7 @@ impl<M: Checkable> Route<M> {
         let monitor = of_check.for_witnesses();
         let space = match self.actor_space.filter(|_| !of_check.has_hidden_fields()) {
             Some(space) => space(&self.model, &monitor, self.fairness),
-            None => Box::new(PlainSpace::new(&*self.model, &*self.presenter, &monitor, self.fairness)),
+            None => self.plain_space(&monitor),
         };
         check::witness_runs(&*space, conclusion.runs.len(), conclusion.unbuilt(), &monitor)
     }

@@ -143,6 +143,17 @@ impl Batch {
         }
     }
 
+    /// Adds choices that replace the first word, each with the index of its state. So many others were ruled out.
+    pub(crate) fn add_choices(&mut self, choices: &[(u8, Word)], ruled_out_count: u64) {
+        let step_ixs = self.steps.len() as u32..;
+        self.edits[0].extend(choices.iter().zip(step_ixs).map(|(&(_, word), step_ix)| Edit { step_ix, word }));
+
+        let kind = StepKind::Choose;
+        let step = |&(state_ix, _): &(u8, Word)| BatchStep { state_ix, kind, visible: true, change: Change::Something };
+        self.steps.extend(choices.iter().map(step));
+        self.ruled_out[kind.basic_ix()] += ruled_out_count;
+    }
+
     /// The bytes that the buffers have allocated.
     pub(crate) fn bytes(&self) -> usize {
         let edit_count: usize = self.edits.iter().chain(&self.pending).map(Vec::capacity).sum();

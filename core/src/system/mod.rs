@@ -63,10 +63,10 @@ pub use evidence::Evidence;
 pub use explain::{Explain, Instantiated, ModelForm, SecondSearch, SecondSystems, is_wrong_start};
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level, TimerClaims};
 pub use internals::{
-    ActionClasses, BatchExpansion, ClientHistory, CodeFailures, Confirmation, FormerTraces, IdleSteps, Merging,
-    ModelNotes, Observables, PathConfirmation, PropertyConditions, ReductionViews, ReportInternals, Representatives,
-    ResourceUsage, SavedTables, SearchInternals, SearchLog, StepCache, StepEvidence, StepFairness, StepLabels, Survey,
-    TimerFairness, Urgency, Verifiers, WorkMeter,
+    ActionClasses, BatchExpansion, ClientHistory, CodeFailures, Confirmation, Expanded, FormerTraces, IdleSteps,
+    Merging, ModelNotes, Observables, OwnExpansion, PathConfirmation, PropertyConditions, RecordedSteps,
+    ReductionViews, ReportInternals, ResourceUsage, SavedTables, SearchInternals, SearchLog, StepCache, StepEvidence,
+    StepFairness, StepLabels, Survey, TimerFairness, Urgency, Verifiers, WorkMeter,
 };
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};

@@ -100,7 +100,11 @@ fn manifest(name: &str, engine_level: &str, dependencies: &[String], origin: &Or
 pub(crate) fn engine_manifest(origin: &Origin) -> String {
     let dependencies =
         [origin.dependency("quorate", ""), origin.dependency("quorate-stores", r#", features = ["python"]"#)];
-    manifest("quorate-engine", "2", &dependencies, origin) + "\n[lib]\npath = \"lib.rs\"\n"
+    let allocator = r#"
+[target.'cfg(target_os = "linux")'.dependencies]
+mimalloc = { version = "3", features = ["no_thp"] }
+"#;
+    manifest("quorate-engine", "2", &dependencies, origin) + "\n[lib]\npath = \"lib.rs\"\n" + allocator
 }
 
 /// The command that checks a new crate, in its folder. Only a program with the engine's libraries can build it itself.

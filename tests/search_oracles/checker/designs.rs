@@ -43,12 +43,12 @@ pub fn printed(entry: &dyn Entry, line: &str) -> (u8, String) {
 }
 
 /// The JSON of a check that continues after its violations.
-fn checked(entry: &dyn Entry, options: &str) -> Json {
+pub fn checked(entry: &dyn Entry, options: &str) -> Json {
     let (_, out, err) = run(entry, &format!("check {} --keep-going --output json {options}", entry.card().name));
     out.parse::<Json>().expect(&err)["checks"][0].clone()
 }
 
-fn property<'j>(check: &'j Json, name: &str) -> &'j Json {
+pub fn property<'j>(check: &'j Json, name: &str) -> &'j Json {
     let all = check["properties"].as_array().unwrap_or_else(|| panic!("{check}"));
     all.iter().find(|property| property["name"] == name).unwrap()
 }

@@ -22,6 +22,7 @@ mod ordinary;
 mod random;
 mod released;
 mod resends;
+mod store;
 mod usage;
 
 /// The message with which `code` panics.

@@ -3,17 +3,17 @@
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
 
+use quorate::checker::{Design, model_entry};
 use quorate::stateright::Model;
 use quorate::stateright::actor::model_timeout;
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::AnyCluster;
+use quorate_core::cluster::{AnyCluster, Entry, Instance};
 use quorate_core::engine::{Decisions, Ended, Limits, Resources, SearchRun, Settings, Silent, Statistics};
-use quorate_core::foreign::StaterightModel;
 use quorate_core::model::{
     Assumption, Budget, Condition, Crashes, Environment, NetworkKind, Node, Property, Protocol, Reductions, Roster,
     Symmetry, WithinSteps,
 };
-use quorate_core::system::{Evidence, Explain, TransitionSystem};
+use quorate_core::system::{Evidence, Explain};
 use quorate_test_support::search::{explore, explore_with};
 
 use super::agreement::everything;
@@ -106,7 +106,7 @@ impl Protocol for Version {
     }
 }
 
-fn cluster(version: Version, reductions: Reductions) -> AnyCluster {
+fn cluster(version: Version, reductions: Reductions) -> Box<dyn Explain> {
     let mut environment = Environment {
         crashes: Crashes { total: Budget::AtMost(1), ..Crashes::default() },
         torn_saves: losses(Budget::AtMost(1)),
@@ -114,7 +114,7 @@ fn cluster(version: Version, reductions: Reductions) -> AnyCluster {
         ..calm(NetworkKind::Unordered)
     };
     environment.crashes.within_steps = WithinSteps::Saves;
-    AnyCluster::reduced(version, &environment, reductions).unwrap()
+    Box::new(AnyCluster::reduced(version, &environment, reductions).unwrap())
 }
 
 fn result(found: &Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {
@@ -124,18 +124,18 @@ fn result(found: &Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statis
 }
 
 /// Stops `old` at each of `depths` and resumes with `new`. Returns how often that was refused.
-fn refusals<S: Explain>(
+fn refusals(
     name: &str,
     depths: impl IntoIterator<Item = u32>,
-    old: impl Fn() -> S,
-    new: impl Fn() -> S,
+    old: impl Fn() -> Box<dyn Explain>,
+    new: impl Fn() -> Box<dyn Explain>,
 ) -> usize {
-    let expected = result(&explore(&new(), &everything(1), &Silent));
+    let expected = result(&explore(&*new(), &everything(1), &Silent));
     let is_refused = |depth: &u32| {
         let kept = Kept::new(&format!("changed-{name}"));
         let cut = Settings { limits: Limits { depth: Some(*depth), ..Limits::default() }, ..everything(1) };
-        explore_with(&old(), &cut, &Silent, Some(&kept.anew()), Resources::default()).unwrap();
-        let resumed = explore_with(&new(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default())
+        explore_with(&*old(), &cut, &Silent, Some(&kept.anew()), Resources::default()).unwrap();
+        let resumed = explore_with(&*new(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default())
             .map(|found| result(&found));
         match &resumed {
             Ok(found) => assert_eq!(*found, expected, "{name}, resumed at depth {depth}"),
@@ -219,9 +219,19 @@ impl Model for Grid {
     }
 }
 
+fn system_of(grid: Grid) -> Box<dyn Explain> {
+    let instance = Instance {
+        protocol: "grid".to_owned(),
+        params: Default::default(),
+        deviations: Vec::new(),
+        environment: Environment::default(),
+    };
+    model_entry("grid", move |()| Design::new(grid)).build_reduced(&instance, Reductions::NONE).unwrap()
+}
+
 fn refusals_of_grids(name: &str, old: Grid, new: Grid) -> usize {
     // Up to depth 120, the grid is its own mirror image.
-    refusals(name, [3, 130], || StaterightModel::new(old), || StaterightModel::new(new))
+    refusals(name, [3, 130], || system_of(old), || system_of(new))
 }
 
 #[test]
@@ -242,8 +252,8 @@ fn a_stateright_model_may_list_its_actions_in_another_order() {
 #[test]
 fn states_with_equal_hashes_are_not_trusted_to_be_restored() {
     for has_poor_hashes in [false, true] {
-        let [old, new] = [(); 2].map(|()| StaterightModel::new(Grid { has_poor_hashes, ..Grid::default() }));
-        explore(&old, &Settings { limits: Limits { depth: Some(3), ..Limits::default() }, ..everything(1) }, &Silent);
+        let [old, new] = [(); 2].map(|()| system_of(Grid { has_poor_hashes, ..Grid::default() }));
+        explore(&*old, &Settings { limits: Limits { depth: Some(3), ..Limits::default() }, ..everything(1) }, &Silent);
         new.internals().tables.restore_tables(&old.internals().tables.save_tables().unwrap()).unwrap();
         assert_eq!(new.internals().tables.is_restored_exactly(), !has_poor_hashes);
     }

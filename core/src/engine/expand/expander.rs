@@ -7,6 +7,7 @@
 //! | the batch is expanded | if | because |
 //! |---|---|---|
 //! | one by one, with translation | the search is distributed | each state may be [notable](super::notable) |
+//! | by the system alone | it has an [expansion of its own](OwnExpansion) | it would have to compute each successor again |
 //! | one by one | a step property is open, or the system has symmetry | both work on whole successors |
 //! | at once | otherwise, unless the system declines | the cache misses of many states overlap |
 //!
@@ -18,7 +19,9 @@ use super::notable::NotableStates;
 use super::tally::{Open, Tally};
 use crate::engine::dictionary::{Dictionary, UNKNOWN};
 use crate::engine::packing::Packing;
-use crate::system::{BATCH_STATES, Batch, Change, PropertySet, Representatives, Successors, TransitionSystem, Word};
+use crate::system::{
+    BATCH_STATES, Batch, Change, Expanded, OwnExpansion, PropertySet, Successors, TransitionSystem, Word,
+};
 
 /// The buffers of one thread, and what it has counted and found.
 pub(in crate::engine) struct Expander<'a> {
@@ -26,7 +29,7 @@ pub(in crate::engine) struct Expander<'a> {
     open: Open,
     /// Whether each state stands for a class of states, as under symmetry. It saves a dynamic call for each state.
     is_quotient: bool,
-    representatives: Option<&'a dyn Representatives>,
+    own: Option<&'a dyn OwnExpansion>,
     /// In a distributed search: translates between the shared words of a batch and those of `system`.
     dictionary: Option<&'a Dictionary>,
     /// The successors of the state that was last given to [`expand`](Self::expand). In a quotient these are their
@@ -51,7 +54,7 @@ impl<'a> Expander<'a> {
             system,
             open,
             is_quotient: system.internals().merging.is_quotient(),
-            representatives: system.internals().representatives,
+            own: system.internals().expansion,
             dictionary,
             successors: Successors::asking(open.all),
             spare: Successors::asking(open.all),
@@ -73,6 +76,8 @@ impl Expander<'_> {
 
         if let Some(dictionary) = self.dictionary {
             self.expand_with_translation(batch, dictionary);
+        } else if let Some(own) = self.own {
+            self.expand_by_system(own, batch);
         } else if !self.needs_whole_successors() && self.system.internals().batches.expand_batch(batch) {
             self.tally.counts.add_batch(batch);
             self.judge_terminal_states(batch);
@@ -125,6 +130,27 @@ impl Expander<'_> {
         self.successors.escapes()
     }
 
+    /// Lets the system expand a batch, and adds the findings that it reports to the tally.
+    fn expand_by_system(&mut self, own: &dyn OwnExpansion, batch: &mut Batch) {
+        let notable = own.expand_batch(batch, self.open.steps);
+        self.tally.counts.add_batch(batch);
+
+        let mut state = vec![0; batch.words.len()];
+        for expanded in notable {
+            match expanded {
+                Expanded::Terminal(_) if self.open.deadlocks.is_empty() => {}
+                Expanded::Terminal(state_ix) => {
+                    batch.read(state_ix, &mut state);
+                    self.judge_deadlocks(&state);
+                }
+                Expanded::Violating(state_ix, violated) => {
+                    batch.read(state_ix, &mut state);
+                    self.tally.stepped.push((violated, state.as_slice().into()));
+                }
+            }
+        }
+    }
+
     /// Expands each state of a batch alone.
     fn expand_one_by_one(&mut self, batch: &mut Batch) {
         let mut state = vec![0; batch.words.len()];
@@ -172,9 +198,6 @@ impl Expander<'_> {
     /// is in the words of this process.
     pub(in crate::engine) fn expand(&mut self, state: &[Word]) {
         debug_assert_eq!(state.len(), self.after.len(), "a state has all words of its system");
-        if self.expand_to_representatives(state) {
-            return;
-        }
 
         self.system.successors(state, &mut self.successors);
         self.tally.counts.add_state(&self.successors);
@@ -191,24 +214,6 @@ impl Expander<'_> {
         if self.is_quotient {
             self.replace_by_representatives(state);
         }
-    }
-
-    /// Expands a state straight to its representatives, if the system can do that, and returns whether it has.
-    ///
-    /// A state without such a step may still have one to an equivalent state. Only its real steps show whether it is
-    /// terminal, so it counts as not expanded.
-    fn expand_to_representatives(&mut self, state: &[Word]) -> bool {
-        let Some(representatives) = self.representatives else { return false };
-        let violated = representatives.expand(state, self.open.steps, &mut self.successors);
-        if !self.successors.goes_on() {
-            return false;
-        }
-
-        self.tally.counts.add_state(&self.successors);
-        if !violated.is_empty() {
-            self.tally.stepped.push((violated, state.into()));
-        }
-        true
     }
 
     /// Evaluates the open deadlock properties in a terminal state.

@@ -17,7 +17,7 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `expander` | the three ways to expand a batch, and the evaluation of properties |
+//! | `expander` | the ways to expand a batch, and the evaluation of properties |
 //! | `held` | the successors that have no key yet |
 //! | `notable` | in a distributed search, the states that the leader must expand too |
 //! | `tally` | the properties that are open, and what an expansion has counted and found |

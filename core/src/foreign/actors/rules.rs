@@ -11,7 +11,7 @@ use crate::model::NetworkKind;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner, PairInterner};
-use crate::system::{FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, TimerClaims, Word};
+use crate::system::{Batch, FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, TimerClaims, Word};
 
 /// In the place of the number of a reaction.
 const IGNORED: u32 = u32::MAX;
@@ -166,17 +166,8 @@ impl<'a> Rules<'a> {
             });
         }
     }
-}
 
-impl Space for Rules<'_> {
-    fn word_count(&self) -> usize {
-        self.code.initial().len()
-    }
-
-    fn initial(&self) -> Vec<Box<[Word]>> {
-        [self.code.initial()].into_iter().filter(|state| self.is_inside(state)).map(Box::from).collect()
-    }
-
+    /// Adds the steps of a state. Returns their number, with those that change nothing.
     fn expand(&self, state: &[Word], out: &mut Successors) -> usize {
         let mut loop_count = 0;
         self.each_step(state, &mut |event, _, target| match target {
@@ -189,6 +180,29 @@ impl Space for Rules<'_> {
             }
         });
         out.len() + loop_count
+    }
+}
+
+impl Space for Rules<'_> {
+    fn word_count(&self) -> usize {
+        self.code.initial().len()
+    }
+
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        [self.code.initial()].into_iter().filter(|state| self.is_inside(state)).map(Box::from).collect()
+    }
+
+    fn expand_batch(&self, batch: &mut Batch, monitor: &Monitor) {
+        let mut state = vec![0; self.word_count()];
+        let mut successors = Successors::default();
+        let mut step_count = 0;
+        for state_ix in batch.state_ixs() {
+            batch.read(state_ix, &mut state);
+            successors.clear();
+            step_count += monitor.at(&state, || self.expand(&state, &mut successors));
+            batch.add(state_ix, &successors);
+        }
+        monitor.count_steps(step_count);
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {

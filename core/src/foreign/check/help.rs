@@ -3,7 +3,7 @@
 use super::monitor::Monitor;
 use super::run::{CheckFailure, Checkable, Conclusion, Doubt, ModelRun};
 use crate::engine::Verdict;
-use crate::foreign::opaque::finds;
+use crate::foreign::cards::finds;
 use crate::foreign::presenter::Presenter;
 use crate::running::caught;
 use crate::system::{Action, PropertyCard, PropertySet};

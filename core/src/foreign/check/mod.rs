@@ -18,7 +18,7 @@ pub use self::monitor::{CheckOptions, Monitor};
 pub use self::run::{CheckFailure, Checkable, Conclusion, Doubt, ModelRun};
 use self::space::Searched;
 pub(super) use self::space::{Space, TypedSpace};
-use super::opaque::kind_of;
+use super::cards::kind_of;
 use crate::engine::{
     DecidedByOthers, Decisions, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen,
     Verdict, decide, decide_beside,
@@ -35,11 +35,6 @@ const UNAIDED_STATES: usize = 20_000;
 
 /// Asks other searches for these properties.
 pub(super) type Ask<'a, S> = &'a (dyn Fn(PropertySet) -> Confirmed<S> + Sync);
-
-/// Ends a check whose model does not repeat a step.
-pub(super) fn refuse_nondeterminism() -> ! {
-    Refusal::of_two_results().raise()
-}
 
 pub(super) fn check<'a, M: Checkable>(
     model: &M,
@@ -62,7 +57,7 @@ pub(super) fn check<'a, M: Checkable>(
     let space = attempt(new_space).map_err(|breakdown| failure(&breakdown, || None))?;
     let replayed = |path: &Path| {
         let run = ModelRun::of(&*space, path);
-        let theirs = run.path(model).unwrap_or_else(|| refuse_nondeterminism());
+        let theirs = run.path(model).unwrap_or_else(|| Refusal::of_two_results().raise());
         (run, theirs)
     };
     let conclude = || {
@@ -163,7 +158,6 @@ fn search(
         if space.is_misled() || is_finished(PropertySet::of(cards.len(), |ix| !unfound.contains(ix))) {
             return DecidedByOthers { cleared: PropertySet::ALL, ..DecidedByOthers::default() };
         }
-        space.prepare_level();
         DecidedByOthers::default()
     };
     loop {

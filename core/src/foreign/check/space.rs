@@ -4,8 +4,8 @@ use super::monitor::Monitor;
 use crate::engine::Progress;
 use crate::system::{
     Action, Batch, BatchExpansion, Evidence, Explain, FairInstances, PropertyCard, PropertyKind, PropertySet,
-    ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, Successors, TimerClaims, TimerFairness,
-    TransitionSystem, Value, Word,
+    RecordedSteps, ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, Successors, TimerClaims,
+    TimerFairness, TransitionSystem, Value, Word,
 };
 
 /// The states of a model, for a breadth-first search. Methods without a comment are those of [`TransitionSystem`]
@@ -15,13 +15,13 @@ pub(in crate::foreign) trait Space: Sync {
 
     fn initial(&self) -> Vec<Box<[Word]>>;
 
-    /// Called once before each level is expanded.
-    fn prepare_level(&self) {}
+    /// Adds the steps of a batch, and counts them in the monitor of the search. It may stop at a limit of that.
+    fn expand_batch(&self, batch: &mut Batch, monitor: &Monitor);
 
-    /// Adds at least the steps that lead to new states. Returns how many steps the monitor has yet to count.
-    fn expand(&self, state: &[Word], out: &mut Successors) -> usize;
+    fn recorded_steps(&self) -> Option<&dyn RecordedSteps> {
+        None
+    }
 
-    /// Adds at least those steps, and all steps if the state misses the goal of an `eventually`.
     fn successors(&self, state: &[Word], out: &mut Successors);
 
     /// Each [claim](crate::foreign::presenter::Presenter::claim) is an instance.
@@ -115,7 +115,8 @@ impl TransitionSystem for Searched<'_> {
     }
 
     fn internals(&self) -> SearchInternals<'_> {
-        SearchInternals { fairness: Some(self), batches: self, timers: self, ..SearchInternals::NONE }
+        let recorded = self.space.recorded_steps();
+        SearchInternals { fairness: Some(self), batches: self, timers: self, recorded, ..SearchInternals::NONE }
     }
 }
 
@@ -131,19 +132,9 @@ impl BatchExpansion for Searched<'_> {
     // Only the search itself calls this, and no analysis, so each step is counted once.
     fn expand_batch(&self, batch: &mut Batch) -> bool {
         // The engine discards this level, but only after thousands of states, which may be slow.
-        if self.monitor.reached_limit().is_some() {
-            return true;
+        if self.monitor.reached_limit().is_none() {
+            self.space.expand_batch(batch, self.monitor);
         }
-        let mut state = vec![0; self.word_count()];
-        let mut successors = Successors::default();
-        let mut step_count = 0;
-        for state_ix in batch.state_ixs() {
-            batch.read(state_ix, &mut state);
-            successors.clear();
-            step_count += self.monitor.at(&state, || self.space.expand(&state, &mut successors));
-            batch.add(state_ix, &successors);
-        }
-        self.monitor.count_steps(step_count);
         true
     }
 }

@@ -11,7 +11,7 @@ use crate::behaviour::actors::{ErasedModel, Link, Shared};
 use crate::behaviour::{MemberInfo, Reads};
 use crate::foreign::actors::{SharedActor, SharedHistory, environment, in_flight, role_of};
 use crate::foreign::cards::cards;
-use crate::foreign::opaque::kind_of;
+use crate::foreign::cards::kind_of;
 use crate::model::Environment;
 use crate::store::static_name;
 use crate::system::PropertySet;

@@ -8,7 +8,8 @@ use stateright::Model;
 
 use super::properties::{Claim, Condition, OfState, Reason};
 use super::truth::Truth;
-use crate::foreign::opaque::kind_of;
+use crate::foreign::cards::kind_of;
+use crate::foreign::fingerprint::{Fingerprint, FingerprintOf, fingerprint_of};
 use crate::foreign::presenter::text_of;
 use crate::running::attempt;
 use crate::system::{Level, PropertyKind};
@@ -66,6 +67,7 @@ pub struct Design<M: Model> {
     pub(super) model: M,
     pub(super) claims: Vec<Claim<M>>,
     pub(super) representative: Option<Representative<M>>,
+    pub(super) fingerprint: Option<FingerprintOf<M::State>>,
     pub(super) fairness: DeclaredFairness<M>,
 }
 
@@ -110,7 +112,7 @@ impl<M: DesignModel> Design<M> {
     pub fn new(model: M) -> Self {
         let own = model.properties();
         let fairness = DeclaredFairness::OfEachAction(Level::Progress);
-        let mut design = Self { model, claims: Vec::new(), representative: None, fairness };
+        let mut design = Self { model, claims: Vec::new(), representative: None, fingerprint: None, fairness };
         for property in own {
             design = design.about_states(property.name, kind_of(&property.expectation), property.condition);
         }
@@ -206,6 +208,20 @@ impl<M: DesignModel> Design<M> {
     /// holds only if a search without the symmetry agrees, unless the check has `--reduce symmetry`.
     pub fn symmetry(self, representative: impl Fn(&M, &M::State) -> M::State + Send + Sync + 'static) -> Self {
         Self { representative: Some(Box::new(representative)), ..self }
+    }
+
+    /// Takes states with the same [fingerprint](Fingerprint) for equal, without comparing them. That is faster, and needs
+    /// less memory. The report states the odds that two different states have the same one.
+    pub fn fingerprints(self) -> Self
+    where
+        M::State: Fingerprint,
+    {
+        self.with_fingerprint(Some(fingerprint_of))
+    }
+
+    #[doc(hidden)]
+    pub fn with_fingerprint(self, fingerprint: Option<FingerprintOf<M::State>>) -> Self {
+        Self { fingerprint, ..self }
     }
 
     /// Gives each action its fairness and its class.

@@ -72,7 +72,7 @@ impl<M: DesignModel> DesignEntry<M> {
         }
 
         let (design, has_maps) = watch(|| self.design_of(instance));
-        let Design { model, claims, representative, fairness } = design?;
+        let Design { model, claims, representative, fingerprint, fairness } = design?;
         if reductions.symmetry && representative.is_none() {
             return Err(format!("`{}` declares no symmetry: add one with `Design::symmetry`", self.name));
         }
@@ -85,7 +85,7 @@ impl<M: DesignModel> DesignEntry<M> {
         }
 
         let (machine, starts_with_maps) =
-            watch(|| caught(|| Machine::new(model, safety, representative, fairness, key(self.name))));
+            watch(|| caught(|| Machine::new(model, safety, representative, fingerprint, fairness, key(self.name))));
         let machine = machine.map_err(|panic| format!("computing the initial states panicked: {panic}"))?;
         if machine.initial.is_empty() {
             return Err(format!("`{}` has no initial state within its boundary, so nothing can be checked", self.name));

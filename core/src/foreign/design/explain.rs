@@ -9,6 +9,7 @@ use rustc_hash::FxHashMap;
 use super::declaration::{DeclaredFairness, DesignModel};
 use super::properties::Finding;
 use super::system::DesignSystem;
+use crate::foreign::fingerprint::odds_in_words;
 use crate::foreign::presenter::{OneNode, text_of, value_of};
 use crate::foreign::states::Keep;
 use crate::machine::{WHOLE_BYTES_MAX, abridged_value};
@@ -183,6 +184,9 @@ impl<M: DesignModel> ModelNotes for DesignSystem<M> {
         }
         if self.symmetry.as_ref().is_some_and(|test| !test.is_proof()) {
             caveats.push(Caveat::new(Kind::DeclaredSymmetry, ""));
+        }
+        if self.machine().fingerprint.is_some() && is_complete {
+            caveats.push(Caveat::new(Kind::Fingerprints, odds_in_words(self.states.len())));
         }
         let assumes_fairness = self.properties().iter().any(|card| card.kind.assumes_fairness());
         if assumes_fairness

@@ -3,15 +3,22 @@
 //! That code may panic. If `next_state` does so for the action `Withdraw`, that action leads to a *failed* stage. The stage
 //! has no further steps, and violates the built-in property. So a panic gets a shortest run like any other violation.
 
+use std::sync::Arc;
+
 use stateright::Model;
 
 use super::declaration::{DeclaredFairness, DesignModel, Representative};
 use super::properties::Safety;
 use super::stage::Stage;
+use crate::foreign::fingerprint::{Encoder, FingerprintOf};
 use crate::foreign::states::Derivation;
 use crate::refusal::Breakdown;
 use crate::running::{Handler, Running, attempt, enter};
 use crate::store::long_hash_of;
+use crate::system::Level;
+
+/// Most states have no more actions than this.
+const USUAL_ACTIONS: usize = 16;
 
 /// How a stage was computed from another one. It is the step of an [origin](crate::foreign::states::Origin).
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +39,11 @@ impl Derived {
         }
     }
 
+    /// Whether the stage with this origin is a result of the symmetry.
+    pub(super) fn is_representative(step: u32) -> bool {
+        !matches!(Self::decode(step), Self::Step(_))
+    }
+
     fn decode(step: u32) -> Self {
         match step & 3 {
             0 => Self::Step(step >> 2),
@@ -50,14 +62,30 @@ pub(super) struct Outcome<S, T> {
     pub(super) next: Option<Stage<S>>,
 }
 
+/// The action for which the model's code runs now.
+struct Call<T> {
+    action_ix: u32,
+    about: T,
+    method: &'static str,
+}
+
+/// Whether an action that leaves the state as it is has an outcome.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unchanged {
+    /// The caller looks each result up, and need not pay for a comparison before that.
+    Kept,
+    Dropped,
+}
+
 /// The code of a design, without its properties.
 pub(super) struct Machine<M: Model> {
-    pub(super) model: M,
+    pub(super) model: Arc<M>,
     /// The different initial stages, in an order that is the same in every process. Those within the boundary come first.
     pub(super) initial: Vec<Stage<M::State>>,
     pub(super) has_start_outside_boundary: bool,
     safety: Safety<M>,
     representative: Option<Representative<M>>,
+    pub(super) fingerprint: Option<FingerprintOf<M::State>>,
     pub(super) fairness: DeclaredFairness<M>,
     /// The [key](crate::running::key) of the protocol's name.
     key: u16,
@@ -70,6 +98,7 @@ impl<M: DesignModel> Machine<M> {
         model: M,
         safety: Safety<M>,
         representative: Option<Representative<M>>,
+        fingerprint: Option<FingerprintOf<M::State>>,
         fairness: DeclaredFairness<M>,
         key: u16,
     ) -> Self {
@@ -81,7 +110,23 @@ impl<M: DesignModel> Machine<M> {
         let has_start_outside_boundary = !outside.is_empty();
         let violating = outside.into_iter().filter(|state| safety.is_violated(&model, None, state));
         let initial = inside.into_iter().map(Stage::At).chain(violating.map(Stage::Outside)).collect();
-        Self { model, initial, has_start_outside_boundary, safety, representative, fairness, key }
+        let model = Arc::new(model);
+        Self { model, initial, has_start_outside_boundary, safety, representative, fingerprint, fairness, key }
+    }
+
+    /// The code of a model that declares nothing else. The initial stages are in the model's own order.
+    pub(super) fn as_in_stateright(model: Arc<M>, fingerprint: Option<FingerprintOf<M::State>>) -> Self {
+        let inside = model.init_states().into_iter().filter(|state| model.within_boundary(state));
+        Self {
+            initial: inside.map(Stage::At).collect(),
+            model,
+            has_start_outside_boundary: false,
+            safety: Safety::of(&[]),
+            representative: None,
+            fingerprint,
+            fairness: DeclaredFairness::OfEachAction(Level::Progress),
+            key: 0,
+        }
     }
 
     /// Notes that this thread runs the model's code, so that a call which never returns can be reported.
@@ -109,6 +154,19 @@ impl<M: DesignModel> Machine<M> {
         &self,
         stage: &Stage<M::State>,
         note: impl Fn(Option<&M::Action>) -> T,
+        take: impl FnMut(Outcome<M::State, T>),
+    ) {
+        self.for_each_action(stage, &mut Vec::with_capacity(USUAL_ACTIONS), Unchanged::Dropped, note, take);
+    }
+
+    /// The same with a buffer for the actions, which is empty before and after.
+    #[inline]
+    pub(super) fn for_each_action<T>(
+        &self,
+        stage: &Stage<M::State>,
+        actions: &mut Vec<M::Action>,
+        unchanged: Unchanged,
+        note: impl Fn(Option<&M::Action>) -> T,
         mut take: impl FnMut(Outcome<M::State, T>),
     ) {
         let state = match stage {
@@ -118,24 +176,32 @@ impl<M: DesignModel> Machine<M> {
         };
         let _running = self.enter(Handler::Action);
 
-        let actions = match self.actions(state) {
-            Ok(actions) => actions,
-            Err(breakdown) => {
-                let next = Some(Stage::failed(state, "actions", breakdown));
-                return take(Outcome { action_ix: 0, about: note(None), next });
-            }
-        };
+        if let Err(breakdown) = attempt(|| self.model.actions(state, actions)) {
+            actions.clear();
+            let next = Some(Stage::failed(state, "actions", breakdown));
+            return take(Outcome { action_ix: 0, about: note(None), next });
+        }
 
-        for (action_ix, action) in (0..).zip(actions) {
-            let about = note(Some(&action));
-            if let Some(next) = self.after(state, action) {
-                take(Outcome { action_ix, about, next });
+        // One attempt covers all actions, so that no state has to be copied out of its result.
+        let mut rest = (0..).zip(actions.drain(..));
+        let mut call = None;
+        while let Err(breakdown) = attempt(|| {
+            for (action_ix, action) in &mut rest {
+                let current = call.insert(Call { action_ix, about: note(Some(&action)), method: "next_state" });
+                let next = self.step(state, action, unchanged, &mut current.method);
+                if let (Some(Call { about, .. }), Some(next)) = (call.take(), next) {
+                    take(Outcome { action_ix, about, next });
+                }
             }
+        }) {
+            // Between two calls only `note` and `take` run, whose failures are no steps.
+            let Some(Call { action_ix, about, method }) = call.take() else { breakdown.raise() };
+            take(Outcome { action_ix, about, next: Some(Stage::failed(state, method, breakdown)) });
         }
     }
 
     pub(super) fn actions(&self, state: &M::State) -> Result<Vec<M::Action>, Breakdown> {
-        let mut actions = Vec::with_capacity(16);
+        let mut actions = Vec::with_capacity(USUAL_ACTIONS);
         attempt(|| self.model.actions(state, &mut actions))?;
         Ok(actions)
     }
@@ -144,15 +210,36 @@ impl<M: DesignModel> Machine<M> {
     #[inline]
     pub(super) fn after(&self, state: &M::State, action: M::Action) -> Option<Option<Stage<M::State>>> {
         let mut method = "next_state";
-        let result = attempt(|| {
-            let next = self.model.next_state(state, action).filter(|next| next != state)?;
-            method = "within_boundary";
-            if self.model.within_boundary(&next) {
-                return Some(Some(Stage::At(next)));
-            }
-            Some(self.safety.is_violated(&self.model, Some(state), &next).then_some(Stage::Outside(next)))
-        });
+        let result = attempt(|| self.step(state, action, Unchanged::Dropped, &mut method));
         result.unwrap_or_else(|breakdown| Some(Some(Stage::failed(state, method, breakdown))))
+    }
+
+    /// The same if the model does not panic. `method` follows the calls of the model.
+    #[inline(always)]
+    fn step(
+        &self,
+        state: &M::State,
+        action: M::Action,
+        unchanged: Unchanged,
+        method: &mut &'static str,
+    ) -> Option<Option<Stage<M::State>>> {
+        let next = self.model.next_state(state, action)?;
+        if unchanged == Unchanged::Dropped && self.is_same(state, &next) {
+            return None;
+        }
+
+        *method = "within_boundary";
+        if self.model.within_boundary(&next) {
+            return Some(Some(Stage::At(next)));
+        }
+        Some(self.safety.is_violated(&self.model, Some(state), &next).then_some(Stage::Outside(next)))
+    }
+
+    /// Whether two states get one number. A fingerprint also has the fields that a handwritten `==` ignores.
+    #[inline]
+    fn is_same(&self, one: &M::State, other: &M::State) -> bool {
+        let encoder = &mut Encoder::default();
+        one == other && self.fingerprint.is_none_or(|of| of(one, encoder) == of(other, encoder))
     }
 
     /// Whether the model accepts a state, without panicking.
@@ -181,7 +268,7 @@ impl<M: DesignModel> Machine<M> {
         self.after(state, action)?
     }
 
-    /// What `then` makes of a successor, if that has the right hash. The action with this index is tried first.
+    /// What `then` makes of a successor, if that `fits`. The action with this index is tried first.
     fn fitting_successor(
         &self,
         before: &Stage<M::State>,
@@ -197,14 +284,22 @@ impl<M: DesignModel> Machine<M> {
 impl<M: DesignModel> Derivation for Machine<M> {
     type State = Stage<M::State>;
 
-    /// A failed stage owns heap memory, but those are rare.
-    const IS_FLAT: bool = !std::mem::needs_drop::<M::State>();
+    /// The other stages are rare, and are compared with `==`.
+    #[inline]
+    fn fingerprint(&self, stage: &Self::State, encoder: &mut Encoder) -> Option<u128> {
+        let Stage::At(state) = stage else { return None };
+        Some(self.fingerprint?(state, encoder))
+    }
 
-    fn derive(&self, before: Option<&Self::State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<Self::State> {
-        let fits = |stage: &Self::State| fits(long_hash_of(stage));
+    fn derive(
+        &self,
+        before: Option<&Self::State>,
+        step: u32,
+        fits: &dyn Fn(&Self::State) -> bool,
+    ) -> Option<Self::State> {
         let Some(before) = before else {
             let Derived::Step(ix) = Derived::decode(step) else { return None };
-            return self.initial.get(ix as usize).cloned().filter(fits);
+            return self.initial.get(ix as usize).into_iter().chain(&self.initial).find(|stage| fits(stage)).cloned();
         };
 
         let represented = |stage: Self::State| Some(self.representative(&stage).unwrap_or(stage));

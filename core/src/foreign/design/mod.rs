@@ -20,6 +20,9 @@
 //! | `properties` | the properties of one system, and their findings |
 //! | `stage` | a state, a step that has failed, or a violation outside the boundary |
 //! | `machine` | calls of the model's own code, which may panic |
+//! | `graph`, `step_log` | how a search expands the states of any plain model; the steps that it has taken |
+//! | `space` | that graph by the rules of stateright, for `.quorate()` |
+//! | `expansion` | that graph by the rules of a design |
 //! | `system` | the transition system: numbered states and their steps |
 //! | `explain` | those states and steps as data for reports |
 //! | `census` | which fields of the state have many values, and which keep growing |
@@ -29,15 +32,20 @@
 mod census;
 mod declaration;
 mod entry;
+mod expansion;
 mod explain;
 mod flaws;
+mod graph;
 mod machine;
 mod properties;
+mod space;
 mod stage;
+mod step_log;
 mod symmetry;
 mod system;
 mod truth;
 
 pub use self::declaration::{Design, DesignModel, Fair};
 pub use self::entry::DesignEntry;
+pub(super) use self::space::PlainSpace;
 pub use self::truth::Truth;

@@ -327,7 +327,7 @@ impl<M: DesignModel> Comparison<'_, M> {
 
         // The condition of a deadlock is only about final states.
         let of_deadlocks = findings.filter(|ix| self.properties.cards()[ix].kind == PropertyKind::NoDeadlock);
-        let are_relevant = of_deadlocks.is_empty() || is_final(&self.machine.model, stage.state());
+        let are_relevant = of_deadlocks.is_empty() || is_final(&*self.machine.model, stage.state());
         if are_relevant { findings } else { findings.without(of_deadlocks) }
     }
 

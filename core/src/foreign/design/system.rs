@@ -4,44 +4,39 @@
 //! and again. With such a property the steps and the valuations are stored, and the states can be dropped all the same.
 //!
 //! Under symmetry [`successors`](TransitionSystem::successors) still gives the model's own steps, so every path is a run of
-//! the model. Only the full search asks for [`Representatives`].
+//! the model. Only the [expansion](super::expansion) of the full search leads straight to representatives.
 
 use std::borrow::Cow;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use smallvec::SmallVec;
-
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
 use super::explain::ReportCache;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
+use super::graph::Graph;
 use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
 use super::stage::Stage;
 use super::symmetry::SymmetryTest;
-use crate::foreign::states::{Derivation, INITIAL, Keep, Numbered, States, saved};
+use crate::foreign::states::{Keep, saved};
 use crate::hash_maps::{Code, Repeats, watch};
 use crate::running::Handler;
 use crate::store::table::Table;
-use crate::store::{Interner, Pages};
+use crate::store::{Interner, long_hash_of};
 use crate::system::{
     ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation, PathConfirmation,
-    PropertyCard, PropertyConditions, PropertyKind, PropertySet, Representatives, ResourceUsage, SavedTables,
-    SearchInternals, ShowsIn, StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity, Word,
-    WorkMeter,
+    PropertyCard, PropertyConditions, PropertyKind, PropertySet, ResourceUsage, SavedTables, SearchInternals, ShowsIn,
+    StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity, Word, WorkMeter,
 };
 
-/// A replay or a walk finds its last states among so many.
-const CACHED_STATES_MIN: usize = 256;
-/// Most states have no more steps than this.
-const USUAL_STEPS: usize = 8;
 /// The steps of one state in so many are repeated, for code that reads a clock or a global variable.
 const STATES_PER_REPEAT: Word = 64;
 /// The work of a step, in steps of a cluster, which mostly look up a result.
 const STEP_WORK: u64 = 16;
 /// The same for a state that owns heap memory, which each step copies.
 const HEAP_STEP_WORK: u64 = 96;
-/// The steps of walks count so many times. Only the full search can prove anything here, so walks should slow it little.
-const WALK_WORK_FACTOR: u64 = 2;
+/// The steps of walks count so many times. They are sorted and numbered state by state, which takes longer. And only the
+/// full search can prove anything here, so walks should slow it little.
+const WALK_WORK_FACTOR: u64 = 8;
 
 /// A step out of a state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,7 +59,7 @@ struct StoredGraph {
 }
 
 pub(super) struct DesignSystem<M: DesignModel> {
-    pub(super) states: States<Machine<M>>,
+    pub(super) states: Graph<M>,
     pub(super) properties: Properties<M>,
     /// If states count as one with their representatives.
     pub(super) symmetry: Option<SymmetryTest>,
@@ -76,11 +71,7 @@ pub(super) struct DesignSystem<M: DesignModel> {
     /// How many members have runs that watch them.
     watched_count: usize,
     has_step_properties: bool,
-    /// The `always` properties, with the built-in one.
-    invariants: PropertySet,
-    /// By state: whether it is known to violate none of them.
-    is_safe: Pages<AtomicBool>,
-    expansion_count: AtomicU64,
+    pub(super) expansion_count: AtomicU64,
     /// The steps among which walks have chosen.
     walked_step_count: AtomicU64,
     is_restored_exactly: AtomicBool,
@@ -92,15 +83,13 @@ impl<M: DesignModel> DesignSystem<M> {
     pub(super) fn new(machine: Machine<M>, properties: Properties<M>, uses_symmetry: bool, repeats: Repeats) -> Self {
         let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
         Self {
-            states: States::new(machine, CACHED_STATES_MIN),
+            states: Graph::new(machine),
             symmetry: uses_symmetry.then(SymmetryTest::default),
             graph: decides_liveness.then(StoredGraph::default),
             classes: Interner::default(),
             class_count: AtomicUsize::new(0),
             watched_count: if decides_liveness { properties.watched_count() } else { 1 },
             has_step_properties: !properties.that_show_in(ShowsIn::Step).is_empty(),
-            invariants: properties.that_show_in(ShowsIn::State).filter(|ix| !properties.cards()[ix].kind.is_witness()),
-            is_safe: Pages::default(),
             properties,
             expansion_count: AtomicU64::new(0),
             walked_step_count: AtomicU64::new(0),
@@ -124,36 +113,33 @@ impl<M: DesignModel> DesignSystem<M> {
     /// They are sorted by their results, because a model may list its actions in another order each time. Steps with one
     /// result are sorted by their notes. So an index means the same step for notes that begin alike.
     pub(super) fn steps<T: Ord>(&self, from: Word, keep: Keep, note: impl Fn(Option<&M::Action>) -> T) -> Vec<Step<T>> {
-        let mut steps = SmallVec::<[((bool, u64), Step<T>); 16]>::new();
-        let mut notes = SmallVec::<[(bool, T); 16]>::new();
-        let mut successors = Vec::with_capacity(USUAL_STEPS);
-        self.for_each_outcome(from, &self.states.get(from), note, |Outcome { action_ix, about, next }| {
+        let stage = self.states.get(from);
+        let mut steps = Vec::new();
+        let mut notes = Vec::new();
+        let mut successors = Vec::new();
+        for Outcome { action_ix, about, next } in
+            self.with_one_outcome(from, &stage, || self.machine().outcomes(&stage, note))
+        {
             if let Some(next) = next {
-                notes.push((next.is_outside(), about));
+                notes.push(((next.is_outside(), long_hash_of(&next)), about));
                 successors.push((Derived::Step(action_ix).encode(), next));
             } else {
                 steps.push(((false, 0), Step { to: None, about }));
             }
-        });
-
-        for (next, (is_outside, about)) in self.number_all(from, successors, keep).into_iter().zip(notes) {
-            steps.push(((is_outside, next.hash), Step { to: Some(next.number), about }));
         }
+
+        let numbers = self.states.number_all(from, successors, keep).numbers;
+        steps.extend(notes.into_iter().zip(numbers).map(|((order, about), to)| (order, Step { to: Some(to), about })));
 
         steps.sort_unstable();
         steps.into_iter().map(|(_, step)| step).collect()
     }
 
-    /// Gives each outcome of the stage with this number to `take`. It raises a refusal if a repeat has other outcomes.
+    /// The result of `expand`, which computes the outcomes of the stage with this number. It raises a refusal if a repeat
+    /// has other outcomes.
     #[inline]
-    fn for_each_outcome<T>(
-        &self,
-        number: Word,
-        stage: &Stage<M::State>,
-        note: impl Fn(Option<&M::Action>) -> T,
-        take: impl FnMut(Outcome<M::State, T>),
-    ) {
-        let ((), has_maps) = watch(|| self.machine().for_each_outcome(stage, note, take));
+    pub(super) fn with_one_outcome<T>(&self, number: Word, stage: &Stage<M::State>, expand: impl FnOnce() -> T) -> T {
+        let (result, has_maps) = watch(expand);
 
         let is_sampled = number % STATES_PER_REPEAT == STATES_PER_REPEAT - 1;
         let repeat_count = if has_maps { self.repeats.count_call(Code::Step) } else { is_sampled.into() };
@@ -162,36 +148,17 @@ impl<M: DesignModel> DesignSystem<M> {
         {
             refusal.raise();
         }
+        result
     }
 
     /// The result of `conditions` about a stage. It raises a refusal if that depends on the order of a hash map.
     #[inline]
-    fn one_result<T: PartialEq>(&self, stage: &Stage<M::State>, conditions: impl Fn() -> T) -> T {
+    pub(super) fn one_result<T: PartialEq>(&self, stage: &Stage<M::State>, conditions: impl Fn() -> T) -> T {
         let (result, has_maps) = watch(&conditions);
         if has_maps && (0..self.repeats.count_call(Code::Condition)).any(|_| conditions() != result) {
             two_results("the condition of a property", stage, "").raise();
         }
         result
-    }
-
-    /// Numbers the successors of a state. A search will ask whether a new one violates an invariant, but only a level
-    /// later, when it has left the processor's cache. So that is evaluated now.
-    fn number_all(&self, from: Word, next: Vec<(u32, Stage<M::State>)>, keep: Keep) -> SmallVec<[Numbered; 16]> {
-        let numbered = self.states.number_all(from, next, keep);
-        if keep != Keep::UntilExpanded || self.graph.is_some() {
-            return numbered;
-        }
-
-        let _running = self.machine().enter(Handler::Condition);
-        for new in numbered.iter().filter(|next| next.is_new) {
-            let stage = self.states.get(new.number);
-            let valuation =
-                self.one_result(&stage, || self.properties.evaluate(self.model(), &stage, 0, PropertySet::ALL));
-            if valuation.findings.intersection(self.invariants).is_empty() {
-                self.is_safe.cell(new.number as usize).store(true, Ordering::Relaxed);
-            }
-        }
-        numbered
     }
 
     /// The fairness of an action. A run cannot get around the failure of `actions`.
@@ -237,15 +204,11 @@ impl<M: DesignModel> DesignSystem<M> {
             self.steps(from, keep, |_| ()).iter().for_each(|step| add_step(out, step.to));
         }
 
-        self.release(from);
-    }
-
-    /// Drops an expanded state. A flat one is cheap to keep a little longer, and a step property is about to read it.
-    fn release(&self, number: Word) {
-        if Machine::<M>::IS_FLAT || self.has_step_properties {
-            self.states.release_soon(number);
+        // A step property is about to read it.
+        if self.has_step_properties {
+            self.states.release_soon(&[from]);
         } else {
-            self.states.release(number);
+            self.states.release(&[from]);
         }
     }
 
@@ -271,8 +234,14 @@ impl<M: DesignModel> DesignSystem<M> {
         })
     }
 
+    fn store_valuations(&self, number: Word) {
+        for watched in 0..self.watched_count as Word {
+            self.valuation(&[number, watched], PropertySet::ALL);
+        }
+    }
+
     /// The representative of a stage that a search has reached. After a flaw of the symmetry it is the stage itself.
-    fn tested_representative(&self, stage: &Stage<M::State>) -> Stage<M::State> {
+    pub(super) fn tested_representative(&self, stage: &Stage<M::State>) -> Stage<M::State> {
         let test = self.symmetry.as_ref().expect("only a system with symmetry has representatives");
         test.representative(self.machine(), &self.properties, stage)
     }
@@ -292,11 +261,8 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
 
     /// The runs that watch member 0 come first, so a system with fewer properties has the first of these states.
     fn initial(&self) -> Vec<Box<[Word]>> {
-        let stages = (0..).zip(&self.machine().initial);
-        let stages = stages.map(|(ix, stage)| (Derived::Step(ix).encode(), stage.clone()));
-        let numbered = self.states.number_all(INITIAL, stages.collect(), Keep::Always);
-
-        let starts = |watched: Word| numbered.iter().map(move |initial| Box::from([initial.number, watched]));
+        let numbered = self.states.initial();
+        let starts = |watched: Word| numbered.iter().map(move |initial| Box::from([*initial, watched]));
         (0..self.watched_count as Word).flat_map(starts).collect()
     }
 
@@ -311,9 +277,10 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        let is_safe = self.is_safe.get(state[0] as usize).is_some_and(|is_safe| is_safe.load(Ordering::Relaxed));
-        let unknown = if is_safe { open.without(self.invariants) } else { open };
-        if unknown.is_empty() { unknown } else { self.valuation(state, unknown).findings.intersection(unknown) }
+        if open.is_empty() {
+            return open;
+        }
+        self.states.kept_findings(state[0]).unwrap_or_else(|| self.valuation(state, open).findings).intersection(open)
     }
 
     fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
@@ -340,7 +307,8 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
             confirmation: self,
 
             classes: has_classes.then_some(self),
-            representatives: self.is_quotient().then_some(self),
+            expansion: self.graph.is_none().then_some(self),
+            recorded: self.graph.is_none().then_some(&self.states),
             repeats: Some(&self.repeats),
             ..SearchInternals::NONE
         }
@@ -409,7 +377,7 @@ impl<M: DesignModel> Merging for DesignSystem<M> {
         if self.is_quotient() {
             let representative = self.tested_representative(&self.states.get(state[0]));
             let origin = Derived::Representative.encode();
-            state[0] = self.states.number_all(state[0], vec![(origin, representative)], Keep::Cached)[0].number;
+            state[0] = self.states.number_all(state[0], [(origin, representative)], Keep::Cached).numbers[0];
         }
     }
 
@@ -461,7 +429,14 @@ impl<M: DesignModel> SavedTables for DesignSystem<M> {
     }
 
     fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
+        self.states.log.forget();
+
+        // The search evaluates all states again, and would have to rebuild them a second time.
+        let is_exact = saved::restore(&self.states, saved, |new| match self.graph {
+            None => self.evaluate_new(new),
+            Some(_) => new.iter().for_each(|(number, _)| self.store_valuations(*number)),
+        })?;
+        self.is_restored_exactly.store(is_exact, Ordering::Relaxed);
         Ok(())
     }
 
@@ -485,45 +460,11 @@ impl<M: DesignModel> ResourceUsage for DesignSystem<M> {
             let steps = graph.step_count.load(Ordering::Relaxed) * size_of::<Step<u32>>();
             graph.steps.bytes() + graph.valuations.bytes() + steps
         };
-        self.states.bytes() + self.is_safe.bytes() + self.graph.as_ref().map_or(0, of_graph)
+        self.states.table_bytes() + self.graph.as_ref().map_or(0, of_graph)
     }
 
     fn calls(&self) -> u64 {
         self.expansion_count.load(Ordering::Relaxed)
-    }
-}
-
-impl<M: DesignModel> Representatives for DesignSystem<M> {
-    fn expand(&self, state: &[Word], open_steps: PropertySet, out: &mut Successors) -> PropertySet {
-        self.expansion_count.fetch_add(1, Ordering::Relaxed);
-        out.clear();
-        let stage = self.states.get(state[0]);
-
-        let mut violated = PropertySet::EMPTY;
-        let mut representatives = Vec::new();
-        let mut outcomes = Vec::new();
-        self.for_each_outcome(state[0], &stage, |_| (), |outcome| outcomes.push(outcome));
-        for Outcome { action_ix, next, .. } in outcomes {
-            let Some(next) = next else {
-                add_step(out, None);
-                continue;
-            };
-
-            let _running = self.machine().enter(Handler::Condition);
-            if !open_steps.is_empty() {
-                violated = violated.union(self.properties.violated_by(self.model(), [&stage, &next], open_steps));
-            }
-            representatives
-                .push((Derived::RepresentativeOfStep(action_ix).encode(), self.tested_representative(&next)));
-        }
-
-        for next in self.number_all(state[0], representatives, Keep::UntilExpanded) {
-            if next.number != state[0] {
-                add_step(out, Some(next.number));
-            }
-        }
-        self.release(state[0]);
-        violated
     }
 }
 

@@ -4,49 +4,55 @@
 //! hash and its *origin* stay. Suppose that state 7 came from state 3 by the second action, and that both were dropped:
 //!
 //! 1. A later step gives a state with the hash of state 7.
-//! 2. State 3 is *rebuilt* from its own origin, and state 7 from state 3.
-//! 3. `==` decides whether the new state is state 7. So a hash alone never merges two states.
+//! 2. If that hash is a [fingerprint](super::fingerprint), the new state is state 7.
+//! 3. Otherwise state 3 is *rebuilt* from its own origin, and state 7 from state 3. Then `==` decides.
 //!
-//! Rebuilt states stay in a cache, which grows while rebuilding is a large part of the work.
+//! So a hash from `Hash` never merges two states. Rebuilt states stay in a cache. That grows while rebuilding is a large
+//! part of the work, and then expanded states stay in it too.
+//!
+//! Each thread collects some dozens of [`Candidates`], and looks them up without waiting for the others. It takes a lock only
+//! to number those that are new. So the numbers depend on the threads, and nothing else may depend on the numbers.
 //!
 //! | file | contains |
 //! |---|---|
+//! | `index` | the numbers by hash |
 //! | `records` | what stays of every state |
-//! | `window` | the states that wait to be expanded, or were expanded a short time ago |
-//! | `cache` | the other states in memory |
+//! | `window` | the states in memory |
 //! | `saved` | the states in a checkpoint |
 
-mod cache;
-mod handle;
+mod index;
 mod records;
 pub(super) mod saved;
 #[cfg(test)]
 mod tests;
 mod window;
 
+use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
-use hashbrown::HashTable;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::{RwLock, RwLockUpgradableReadGuard};
 use smallvec::SmallVec;
 
-use self::cache::Cache;
-pub(super) use self::handle::Handle;
+use self::index::Index;
 use self::records::Records;
 pub(super) use self::records::{INITIAL, Origin};
 use self::window::Window;
+use super::fingerprint::Encoder;
 use crate::refusal::Refusal;
 use crate::store::long_hash_of;
 use crate::system::Word;
 
-/// Threads rarely need the same one of so many locks.
-const SHARD_COUNT: usize = 64;
-/// The shard of a state is in the bits of its hash from this one on.
-const SHARD_SHIFT: u32 = 50;
+/// The cache grows unless there are at least this many lookups for each state that is rebuilt to be compared.
+const LOOKUPS_PER_REBUILD: usize = 16;
+/// It also grows once callers have had every state rebuilt so many times. A single pass over the states needs no cache.
+const FREE_REBUILDS: usize = 2;
+/// By so many states for each further one that is rebuilt.
+const GROWTH_PER_REBUILD: usize = 2;
 
-/// For how long a new state stays in memory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// For how long a state stays in memory, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Keep {
     /// While the cache has room for it.
     Cached,
@@ -55,147 +61,242 @@ pub(super) enum Keep {
     Always,
 }
 
-/// Computes a state again from its origin.
+/// Identifies states, and computes one again from its origin.
 pub(super) trait Derivation {
-    type State: PartialEq + Hash;
+    type State: Debug + PartialEq + Hash;
 
-    /// Whether a state owns no heap memory, so that a copy is cheaper than a shared pointer.
-    const IS_FLAT: bool;
+    /// The fingerprint of a state, if it has one.
+    fn fingerprint(&self, state: &Self::State, encoder: &mut Encoder) -> Option<u128>;
 
-    /// The successor of `before`, or else the initial state, whose hash `fits`.
+    /// The successor of `before`, or else the initial state, that `fits`.
     ///
     /// That is usually the one of `step`. But a model may list its actions in the order of a hash set, which differs
     /// between equal states, so the others must be tried too.
-    fn derive(&self, before: Option<&Self::State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<Self::State>;
+    fn derive(
+        &self,
+        before: Option<&Self::State>,
+        step: u32,
+        fits: &dyn Fn(&Self::State) -> bool,
+    ) -> Option<Self::State>;
 }
 
-/// A state in the index. With a part of its hash here, most lookups and the growth of the index read no record.
-#[derive(Clone, Copy)]
-struct Indexed {
-    number: Word,
-    short_hash: u32,
-}
-
-/// The states whose hashes have some bits in common.
-struct Shard<S> {
-    index: HashTable<Indexed>,
-    cache: Cache<S>,
-}
-
-/// A state that has been [numbered](States::number_all) with its siblings.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Numbered {
-    pub(super) number: Word,
+/// What the store knows a state by. Its record has the hash, and the index has the tag.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Key {
     pub(super) hash: u64,
-    pub(super) is_new: bool,
+    tag: u32,
+    /// Whether these are 96 bits of a fingerprint. If not, `==` must confirm a match.
+    pub(super) is_fingerprint: bool,
+}
+
+struct Candidate<S> {
+    /// `None` once it is known or stored.
+    state: Option<S>,
+    key: Key,
+    origin: Origin,
+    /// How many other states have its hash.
+    alike_count: u32,
+}
+
+/// States that are [numbered](States::number) together. One thread uses it again and again.
+///
+/// All successors of a state must be among the same candidates, or else stay until they are expanded.
+pub(super) struct Candidates<S> {
+    waiting: Vec<Candidate<S>>,
+    pub(super) encoder: Encoder,
+    /// The numbers of the last candidates, in their order.
+    pub(super) numbers: Vec<Word>,
+    /// Those of them that were new.
+    pub(super) new: Vec<(Word, Arc<S>)>,
+}
+
+impl<S> Default for Candidates<S> {
+    fn default() -> Self {
+        Self { waiting: Vec::new(), encoder: Encoder::default(), numbers: Vec::new(), new: Vec::new() }
+    }
 }
 
 /// The numbered states of a model. All threads share them.
 pub(super) struct States<D: Derivation> {
     pub(super) derivation: D,
+    /// The thread with the upgradable lock may add states.
+    index: RwLock<Index>,
     records: Records,
-    /// The lock of a shard comes before those of the window.
-    shards: Box<[Mutex<Shard<D::State>>]>,
     window: Window<D::State>,
+    lookup_count: AtomicUsize,
+    /// The states that were rebuilt for `==`, with their ancestors.
+    compared_count: AtomicUsize,
+    /// The same for those that were asked for by number.
+    fetched_count: AtomicUsize,
+    alike_count_max: AtomicUsize,
 }
 
-impl<D: Derivation<State: Clone>> States<D> {
-    /// No states yet. The cache has room for `cached_min` from the start.
-    pub(super) fn new(derivation: D, cached_min: usize) -> Self {
-        let shard =
-            |_| Mutex::new(Shard { index: HashTable::new(), cache: Cache::new(cached_min.div_ceil(SHARD_COUNT)) });
+impl<D: Derivation> States<D> {
+    pub(super) fn new(derivation: D) -> Self {
         Self {
             derivation,
+            index: RwLock::default(),
             records: Records::default(),
-            shards: (0..SHARD_COUNT).map(shard).collect(),
             window: Window::default(),
+            lookup_count: 0.into(),
+            compared_count: 0.into(),
+            fetched_count: 0.into(),
+            alike_count_max: 1.into(),
         }
+    }
+
+    #[inline]
+    pub(super) fn key(&self, state: &D::State, encoder: &mut Encoder) -> Key {
+        if let Some(fingerprint) = self.derivation.fingerprint(state, encoder) {
+            return Key { hash: fingerprint as u64, tag: (fingerprint >> u64::BITS) as u32, is_fingerprint: true };
+        }
+        let hash = long_hash_of(state);
+        Key { hash, tag: (hash ^ hash >> u32::BITS) as u32, is_fingerprint: false }
+    }
+
+    /// Adds a state to the candidates.
+    #[inline(always)]
+    pub(super) fn offer(&self, candidates: &mut Candidates<D::State>, origin: Origin, state: D::State) {
+        let key = self.key(&state, &mut candidates.encoder);
+        candidates.waiting.push(Candidate { state: Some(state), key, origin, alike_count: 0 });
     }
 
     /// Numbers all successors of a state, or all initial states, in their order. Each comes with the step of its origin.
     pub(super) fn number_all(
         &self,
         from: Word,
-        siblings: Vec<(u32, D::State)>,
+        siblings: impl IntoIterator<Item = (u32, D::State)>,
         keep: Keep,
-    ) -> SmallVec<[Numbered; 16]> {
-        let hashes: SmallVec<[u64; 16]> = siblings.iter().map(|(_, state)| long_hash_of(state)).collect();
-        let ambiguous = ambiguous_hashes(&hashes, |one, other| siblings[one].1 == siblings[other].1);
-
-        let mut numbered = SmallVec::with_capacity(hashes.len());
-        for ((step, state), hash) in siblings.into_iter().zip(hashes) {
-            // Rebuilding could confuse it with a sibling.
-            let keep = if ambiguous.binary_search(&hash).is_ok() { Keep::Always } else { keep };
-            numbered.push(self.number(state, hash, Origin { from, step }, keep));
+    ) -> Candidates<D::State> {
+        let mut candidates = Candidates::default();
+        for (step, state) in siblings {
+            self.offer(&mut candidates, Origin { from, step }, state);
         }
-        numbered
+        self.number(&mut candidates, keep);
+        candidates
     }
 
-    /// Gives a state the next number, unless it has one.
-    #[inline]
-    fn number(&self, state: D::State, hash: u64, origin: Origin, keep: Keep) -> Numbered {
-        let short_hash = (hash ^ hash >> u32::BITS) as u32;
-        loop {
-            let mut shard = self.shard(hash);
-            let Shard { index, cache } = &mut *shard;
-            cache.count_lookup();
+    /// Gives each candidate the next number, unless it has one.
+    pub(super) fn number(&self, candidates: &mut Candidates<D::State>, keep: Keep) {
+        let Candidates { waiting, numbers, new, .. } = candidates;
+        numbers.clear();
+        new.clear();
+        self.lookup_count.fetch_add(waiting.len(), Ordering::Relaxed);
 
-            let mut dropped = None;
-            for &Indexed { number, .. } in index.iter_hash(spread(short_hash)).filter(|it| it.short_hash == short_hash)
-            {
-                let is_it = |known: &Handle<D::State>| **known == state;
-                match self.window.with(number, is_it).or_else(|| cache.get(number).map(is_it)) {
-                    Some(true) => return Numbered { number, hash, is_new: false },
-                    None if self.records.hash(number) == hash => dropped = Some(number),
-                    Some(false) | None => {}
-                }
+        let first_unseen = self.records.len() as Word;
+        let mut unknown_count = 0;
+        let index = self.index.read();
+        index.prefetch(waiting.iter().map(|candidate| candidate.key.tag));
+        for candidate in waiting.iter_mut() {
+            let known = self.find(&index, candidate, 0);
+            numbers.push(known.unwrap_or(INITIAL));
+            match known {
+                Some(_) => candidate.state = None,
+                None => unknown_count += 1,
             }
+        }
+        drop(index);
 
-            let Some(dropped) = dropped else {
-                let number = self.records.add(hash, origin);
-                match keep {
-                    Keep::Cached => cache.add(number, Self::handle(state)),
-                    Keep::UntilExpanded => self.window.add(number, Self::handle(state)),
-                    Keep::Always => cache.pin(number, Self::handle(state)),
-                }
-                index.insert_unique(spread(short_hash), Indexed { number, short_hash }, |it| spread(it.short_hash));
-                return Numbered { number, hash, is_new: true };
-            };
+        if unknown_count > 0 {
+            self.add_unknown(candidates, unknown_count, first_unseen, keep);
+        }
+        candidates.waiting.clear();
+    }
 
-            // Rebuilding runs the model, which takes too long for a lock.
-            drop(shard);
-            let rebuilt = self.rebuild(dropped);
-            if *rebuilt == state {
-                return Numbered { number: dropped, hash, is_new: false };
+    /// Numbers the candidates that a lookup has not found. They may equal each other, or a state from `first_unseen` on.
+    fn add_unknown(&self, candidates: &mut Candidates<D::State>, count: usize, first_unseen: Word, keep: Keep) {
+        let mut index = self.index.upgradable_read();
+        let state_count_max = self.records.len() + count;
+        if !index.has_room_for(state_count_max) {
+            let grown = index.grown_for(state_count_max);
+            index.with_upgraded(|index| *index = grown);
+        }
+
+        for (candidate, number) in candidates.waiting.iter_mut().zip(&mut candidates.numbers) {
+            if let Some(known) = self.find(&index, candidate, first_unseen) {
+                *number = known;
+            } else if let Some(state) = candidate.state.take() {
+                let state = Arc::new(state);
+                *number = self.add(&index, candidate, &state, keep);
+                candidates.new.push((*number, state));
             }
+        }
+        drop(index);
 
-            // Two states have one hash. The next lookup must not find the old one dropped again.
-            self.shard(hash).cache.pin(dropped, rebuilt);
+        // Until now a sibling with the same hash could turn up, and then rebuilding could not tell the two apart.
+        if keep == Keep::Cached {
+            self.window.list_as_cached(candidates.new.iter().map(|(number, _)| *number));
         }
     }
 
     #[inline]
-    fn handle(state: D::State) -> Handle<D::State> {
-        if D::IS_FLAT { Handle::Flat(state) } else { Handle::Shared(Arc::new(state)) }
+    fn add(
+        &self,
+        index: &RwLockUpgradableReadGuard<'_, Index>,
+        &Candidate { key, origin, alike_count, .. }: &Candidate<D::State>,
+        state: &Arc<D::State>,
+        keep: Keep,
+    ) -> Word {
+        if alike_count > 0 {
+            self.alike_count_max.fetch_max(alike_count as usize + 1, Ordering::Relaxed);
+        }
+        self.records.add(key.hash, origin, |number| {
+            self.window.add(number, state, if alike_count > 0 { Keep::Always } else { keep });
+            index.insert(key.tag, number);
+        })
+    }
+
+    /// The number of a candidate that still has its state, if that number is at least `first`.
+    #[inline(always)]
+    fn find(&self, index: &Index, candidate: &mut Candidate<D::State>, first: Word) -> Option<Word> {
+        let Candidate { state: Some(state), key, alike_count, .. } = candidate else { return None };
+        index.find(key.tag, |number| {
+            let has_hash = number >= first && self.records.hash(number) == key.hash;
+            let is_it = has_hash && (key.is_fingerprint || self.confirm(number, state));
+            *alike_count += u32::from(has_hash && !is_it);
+            is_it
+        })
+    }
+
+    /// Whether a state equals the one with this number, which has its hash. If not, that one stays in memory, because the
+    /// hash does not identify it.
+    fn confirm(&self, number: Word, state: &D::State) -> bool {
+        if self.window.with(number, |known| **known == *state) == Some(true) {
+            return true;
+        }
+
+        let budget = self.lookup_count.load(Ordering::Relaxed) / LOOKUPS_PER_REBUILD;
+        let known = self.in_memory(number).unwrap_or_else(|| self.rebuild(number, &self.compared_count, budget));
+        let is_equal = *known == *state;
+        if !is_equal {
+            self.window.add(number, &known, Keep::Always);
+        }
+        is_equal
+    }
+
+    /// The number of a state, if that shows without rebuilding any.
+    pub(super) fn known(&self, key: Key, state: &D::State) -> Option<Word> {
+        let is_equal = |number| self.window.with(number, |known| **known == *state) == Some(true);
+        let is_it = |number| self.records.hash(number) == key.hash && (key.is_fingerprint || is_equal(number));
+        self.index.read().find(key.tag, is_it)
     }
 
     /// Any state. It raises a [`Refusal`] if the state was dropped, and the model no longer gives it.
     #[inline]
-    pub(super) fn get(&self, number: Word) -> Handle<D::State> {
-        self.in_memory(number).unwrap_or_else(|| self.rebuild(number))
+    pub(super) fn get(&self, number: Word) -> Arc<D::State> {
+        self.in_memory(number).unwrap_or_else(|| self.rebuild(number, &self.fetched_count, FREE_REBUILDS * self.len()))
     }
 
     #[inline]
-    fn in_memory(&self, number: Word) -> Option<Handle<D::State>> {
-        let cached = || self.shard(self.records.hash(number)).cache.get(number).cloned();
-        self.window.with(number, Handle::clone).or_else(cached)
+    fn in_memory(&self, number: Word) -> Option<Arc<D::State>> {
+        self.window.with(number, Arc::clone)
     }
 
-    /// Computes a state from its nearest ancestor in memory.
-    fn rebuild(&self, number: Word) -> Handle<D::State> {
+    /// Computes a state from its nearest ancestor in memory. The cache grows if `count` then exceeds the `budget`.
+    fn rebuild(&self, number: Word, count: &AtomicUsize, budget: usize) -> Arc<D::State> {
         // A loop, because a chain of origins can have millions of states.
         let mut missing = SmallVec::<[Word; 8]>::new();
-        let mut at = self.records.origin(number).from;
+        let mut at = self.origin(number).from;
         let mut before = None;
         while at != INITIAL {
             before = self.in_memory(at);
@@ -203,7 +304,12 @@ impl<D: Derivation<State: Clone>> States<D> {
                 break;
             }
             missing.push(at);
-            at = self.records.origin(at).from;
+            at = self.origin(at).from;
+        }
+
+        let rebuilt_count = missing.len() + 1;
+        if count.fetch_add(rebuilt_count, Ordering::Relaxed) > budget {
+            self.window.grow_cache(GROWTH_PER_REBUILD * rebuilt_count);
         }
 
         while let Some(at) = missing.pop() {
@@ -212,29 +318,39 @@ impl<D: Derivation<State: Clone>> States<D> {
         self.rebuild_from(before.as_deref(), number)
     }
 
-    fn rebuild_from(&self, before: Option<&D::State>, number: Word) -> Handle<D::State> {
+    fn rebuild_from(&self, before: Option<&D::State>, number: Word) -> Arc<D::State> {
         // No sibling has the same hash, or the state would have been kept.
-        let hash = self.records.hash(number);
-        let state = self.derivation.derive(before, self.records.origin(number).step, &|other| other == hash);
-        let state = Self::handle(state.unwrap_or_else(|| Refusal::of_two_results().raise()));
+        let fits = |state: &D::State| self.key(state, &mut Encoder::default()).hash == self.hash(number);
+        let state = self.derivation.derive(before, self.origin(number).step, &fits);
+        let state = Arc::new(state.unwrap_or_else(|| Refusal::of_two_results().raise()));
 
-        self.shard(hash).cache.add_rebuilt(number, state.clone());
+        self.window.add(number, &state, Keep::Cached);
+        self.window.list_as_cached([number].into_iter());
         state
     }
 
-    /// Drops a state, if it is kept until it is expanded.
-    pub(super) fn release(&self, number: Word) {
-        self.window.remove(number);
+    /// Drops states, if they are kept until they are expanded.
+    pub(super) fn release(&self, numbers: &[Word]) {
+        self.window.release(numbers);
     }
 
-    /// Like [`release`](Self::release), but the state stays for a while, since other steps are likely to lead to it.
-    pub(super) fn release_soon(&self, number: Word) {
-        self.window.mark_expanded(number);
+    /// Like [`release`](Self::release), but the states stay for a while.
+    pub(super) fn release_soon(&self, numbers: &[Word]) {
+        self.window.release_soon(numbers);
     }
 
-    #[inline]
-    fn shard(&self, hash: u64) -> MutexGuard<'_, Shard<D::State>> {
-        self.shards[(hash >> SHARD_SHIFT) as usize % SHARD_COUNT].lock()
+    /// Unlike a number, it is the same with any threads.
+    pub(super) fn hash(&self, number: Word) -> u64 {
+        self.records.hash(number)
+    }
+
+    pub(super) fn origin(&self, number: Word) -> Origin {
+        self.records.origin(number)
+    }
+
+    /// The most unequal states that have one hash.
+    pub(super) fn alike_count_max(&self) -> usize {
+        self.alike_count_max.load(Ordering::Relaxed)
     }
 
     /// How many states have a number.
@@ -242,25 +358,8 @@ impl<D: Derivation<State: Clone>> States<D> {
         self.records.len()
     }
 
-    /// The size of the tables in bytes, without the heap memory that states own.
+    /// The size of the tables in bytes, without the states.
     pub(super) fn bytes(&self) -> usize {
-        let shards = self.shards.iter().map(Mutex::lock);
-        let shard_bytes: usize = shards.map(|shard| shard.index.allocation_size() + shard.cache.bytes()).sum();
-        self.records.bytes() + self.window.bytes() + shard_bytes
+        self.index.read().bytes() + self.records.bytes() + self.window.bytes()
     }
-}
-
-/// A hash with good bits at both ends, as a table needs.
-#[inline]
-fn spread(short_hash: u32) -> u64 {
-    u64::from(short_hash) << u32::BITS | u64::from(short_hash)
-}
-
-/// The hashes that several different states have, ascending. `are_equal` compares two states by their indices.
-fn ambiguous_hashes(hashes: &[u64], are_equal: impl Fn(usize, usize) -> bool) -> Vec<u64> {
-    let mut sorted: SmallVec<[(u64, usize); 16]> = hashes.iter().copied().zip(0..).collect();
-    sorted.sort_unstable();
-
-    let collisions = sorted.windows(2).filter(|pair| pair[0].0 == pair[1].0 && !are_equal(pair[0].1, pair[1].1));
-    collisions.map(|pair| pair[0].0).collect()
 }

@@ -2,11 +2,13 @@
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
-use crate::store::Pages;
+use crate::store::table::Table;
 use crate::system::Word;
 
 /// The predecessor that marks an initial state.
 pub(in crate::foreign) const INITIAL: Word = Word::MAX;
+
+const PAGE_RECORDS: usize = 1 << 10;
 
 /// How a state was first computed.
 #[derive(Clone, Copy, Debug)]
@@ -17,7 +19,7 @@ pub(in crate::foreign) struct Origin {
     pub(in crate::foreign) step: u32,
 }
 
-/// It is written once, before any other thread can know the number.
+/// It is written once, before any other thread can know its number.
 #[derive(Default)]
 struct Record {
     hash: AtomicU64,
@@ -25,30 +27,39 @@ struct Record {
     step: AtomicU32,
 }
 
+#[cold]
+fn new_page() -> Box<[Record]> {
+    std::iter::repeat_with(Record::default).take(PAGE_RECORDS).collect()
+}
+
 /// The records, indexed by number.
 #[derive(Default)]
 pub(super) struct Records {
-    pages: Pages<Record>,
+    pages: Table<Box<[Record]>>,
     count: AtomicU32,
 }
 
 impl Records {
-    /// Returns the next number.
+    /// Returns the next number. It counts only once `publish` has made it known. No other thread may add one meanwhile.
     #[inline]
-    pub(super) fn add(&self, hash: u64, origin: Origin) -> Word {
-        let number = self.count.fetch_add(1, Ordering::Relaxed);
+    pub(super) fn add(&self, hash: u64, origin: Origin, publish: impl FnOnce(Word)) -> Word {
+        let number = self.count.load(Ordering::Relaxed);
         assert!(number < INITIAL, "fewer than 2^32 - 1 states");
 
         let record = self.record(number);
         record.hash.store(hash, Ordering::Relaxed);
         record.from.store(origin.from, Ordering::Relaxed);
         record.step.store(origin.step, Ordering::Relaxed);
+
+        publish(number);
+        self.count.store(number + 1, Ordering::Release);
         number
     }
 
     #[inline]
     fn record(&self, number: Word) -> &Record {
-        self.pages.cell(number as usize)
+        let page = self.pages.get_or_set(number as usize / PAGE_RECORDS, new_page);
+        &page[number as usize % PAGE_RECORDS]
     }
 
     #[inline]
@@ -62,11 +73,12 @@ impl Records {
         Origin { from: record.from.load(Ordering::Relaxed), step: record.step.load(Ordering::Relaxed) }
     }
 
+    #[inline]
     pub(super) fn len(&self) -> usize {
-        self.count.load(Ordering::Relaxed) as usize
+        self.count.load(Ordering::Acquire) as usize
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.pages.bytes()
+        self.pages.bytes() + self.len().next_multiple_of(PAGE_RECORDS) * size_of::<Record>()
     }
 }

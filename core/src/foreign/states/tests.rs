@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::Hasher;
 
 use super::*;
+use crate::foreign::fingerprint_of;
 
 const STATE_COUNT: u64 = 6_000;
 const STEP_COUNT: u32 = 3;
@@ -19,11 +20,12 @@ impl Hash for State {
 }
 
 /// A random graph.
-struct Graph<const IS_FLAT: bool> {
+struct Graph {
     seed: u64,
+    has_fingerprints: bool,
 }
 
-impl<const IS_FLAT: bool> Graph<IS_FLAT> {
+impl Graph {
     fn next(&self, state: State, step: u32) -> State {
         State((long_hash_of(&(self.seed, state.0, step)) >> 20) % STATE_COUNT)
     }
@@ -33,36 +35,41 @@ impl<const IS_FLAT: bool> Graph<IS_FLAT> {
     }
 }
 
-impl<const IS_FLAT: bool> Derivation for Graph<IS_FLAT> {
+impl Derivation for Graph {
     type State = State;
 
-    const IS_FLAT: bool = IS_FLAT;
+    fn fingerprint(&self, state: &State, encoder: &mut Encoder) -> Option<u128> {
+        self.has_fingerprints.then(|| fingerprint_of(&state.0, encoder))
+    }
 
-    fn derive(&self, before: Option<&State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<State> {
-        Some(before.map_or(State(0), |before| self.next(*before, step))).filter(|state| fits(long_hash_of(state)))
+    fn derive(&self, before: Option<&State>, step: u32, fits: &dyn Fn(&State) -> bool) -> Option<State> {
+        Some(before.map_or(State(0), |before| self.next(*before, step))).filter(|state| fits(state))
     }
 }
 
-/// Expands states, each with another way to keep its successors and to release it. Returns all that it has numbered.
-fn expand<const IS_FLAT: bool>(states: &States<Graph<IS_FLAT>>, numbers: &[Word]) -> Vec<(State, Numbered)> {
+/// Expands states, each with another way to keep its successors and to release it. Returns each successor with its
+/// number, and whether it was new.
+fn expand(states: &States<Graph>, numbers: &[Word]) -> Vec<(State, Word, bool)> {
     let mut all = Vec::new();
     for &number in numbers {
         let successors = states.derivation.successors(*states.get(number));
         let keep = if number % 5 == 0 { Keep::Cached } else { Keep::UntilExpanded };
         let numbered = states.number_all(number, successors.clone(), keep);
-        all.extend(successors.into_iter().map(|(_, state)| state).zip(numbered));
+        for ((_, state), next) in successors.into_iter().zip(&numbered.numbers) {
+            all.push((state, *next, numbered.new.iter().any(|(new, _)| new == next)));
+        }
 
         if number % 2 == 0 {
-            states.release(number);
+            states.release(&[number]);
         } else {
-            states.release_soon(number);
+            states.release_soon(&[number]);
         }
     }
     all
 }
 
-fn search<const IS_FLAT: bool>(seed: u64, thread_count: usize) {
-    let states = States::new(Graph::<IS_FLAT> { seed }, 0);
+fn search(seed: u64, has_fingerprints: bool, thread_count: usize) {
+    let states = States::new(Graph { seed, has_fingerprints });
     states.number_all(INITIAL, vec![(0, State(0))], Keep::UntilExpanded);
 
     let mut numbers = BTreeMap::from([(0, 0)]);
@@ -74,15 +81,21 @@ fn search<const IS_FLAT: bool>(seed: u64, thread_count: usize) {
             threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
         });
 
-        for (state, numbered) in &found {
-            assert_eq!(*numbers.entry(state.0).or_insert(numbered.number), numbered.number, "seed {seed}");
+        for (state, number, _) in &found {
+            assert_eq!(*numbers.entry(state.0).or_insert(*number), *number, "seed {seed}");
         }
-        level = found.iter().filter(|(_, it)| it.is_new).map(|(_, it)| it.number).collect();
+        level = found.iter().filter(|(.., is_new)| *is_new).map(|(_, number, _)| *number).collect();
     }
 
     assert_eq!(states.len(), numbers.len(), "seed {seed}");
     let dropped_count = numbers.values().filter(|number| states.in_memory(**number).is_none()).count();
-    assert!(dropped_count > 500, "seed {seed}: only {dropped_count} of {} states are dropped", numbers.len());
+    // Without fingerprints, the steps back make the cache grow.
+    let dropped_count_min = if has_fingerprints { 500 } else { 50 };
+    assert!(
+        dropped_count > dropped_count_min,
+        "seed {seed}: only {dropped_count} of {} states are dropped",
+        numbers.len()
+    );
 
     for (state, number) in numbers {
         assert_eq!(*states.get(number), State(state), "seed {seed}");
@@ -93,8 +106,8 @@ fn search<const IS_FLAT: bool>(seed: u64, thread_count: usize) {
 fn equal_states_get_one_number_and_each_number_gives_its_state() {
     for seed in 0..3 {
         for thread_count in [1, 3] {
-            search::<true>(seed, thread_count);
-            search::<false>(seed, thread_count);
+            search(seed, true, thread_count);
+            search(seed, false, thread_count);
         }
     }
 }

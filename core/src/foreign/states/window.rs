@@ -1,54 +1,44 @@
-//! The states that wait to be expanded, and those that were expanded a short time ago.
+//! Which states are in memory? Those that wait to be expanded, pinned ones, and a cache of others.
 //!
 //! A search numbers, expands and drops its states in nearly the same order. So they are held in pages by number, where
 //! those three steps touch neighbouring cells. A page exists only while it has a state.
+//!
+//! No state is dropped under a lock, because that can take longer than everything else here.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
+use smallvec::SmallVec;
 
-use super::handle::Handle;
+use super::Keep;
 use crate::store::Chunks;
 use crate::system::Word;
 
-/// As many as [`Page::waiting`] has bits.
-const PAGE_STATES: usize = u64::BITS as usize;
-/// Many steps lead to a state of the same level that is expanded already. So one page of those stays for every so many
-/// pages that the window has had at once.
-const PAGES_PER_EXPANDED: usize = 4;
+const PAGE_STATES: usize = 64;
+/// A replay or a walk finds its last states among so many.
+const CACHED_STATES_MIN: usize = 256;
 
 struct Page<S> {
-    /// By place. Empty if the page has no state.
-    cells: Vec<Option<Handle<S>>>,
-    /// A bit for each place: whether its state waits to be expanded.
-    waiting: u64,
-}
-
-impl<S> Default for Page<S> {
-    fn default() -> Self {
-        Self { cells: Vec::new(), waiting: 0 }
-    }
-}
-
-/// The pages in which no state waits.
-#[derive(Default)]
-struct Expanded {
-    /// Oldest first.
-    page_ixs: VecDeque<usize>,
-    count_max: usize,
+    cells: [Option<Arc<S>>; PAGE_STATES],
+    /// By cell. It means nothing for an empty one.
+    keeps: [Keep; PAGE_STATES],
+    state_count: usize,
 }
 
 pub(super) struct Window<S> {
-    pages: Chunks<Mutex<Page<S>>>,
+    pages: Chunks<Mutex<Option<Box<Page<S>>>>>,
     page_count: AtomicUsize,
-    /// Its lock comes before that of a page.
-    expanded: Mutex<Expanded>,
+    /// The cached states, oldest first. Some of them may be gone, or pinned by now.
+    cached: Mutex<VecDeque<Word>>,
+    /// How many states the cache has room for beyond the minimum.
+    growth: AtomicUsize,
 }
 
 impl<S> Default for Window<S> {
     fn default() -> Self {
-        Self { pages: Chunks::default(), page_count: AtomicUsize::new(0), expanded: Mutex::default() }
+        Self { pages: Chunks::default(), page_count: 0.into(), cached: Mutex::default(), growth: 0.into() }
     }
 }
 
@@ -59,81 +49,100 @@ fn position(number: Word) -> (usize, usize) {
 }
 
 impl<S> Window<S> {
-    /// A page, unless the window has never had a state near it.
+    /// Looks at a state, if it is in memory.
     #[inline]
-    fn page(&self, page_ix: usize) -> Option<MutexGuard<'_, Page<S>>> {
-        self.pages.get(page_ix).map(Mutex::lock)
-    }
-
-    /// Looks at a state, if the window has it.
-    #[inline]
-    pub(super) fn with<T>(&self, number: Word, look: impl FnOnce(&Handle<S>) -> T) -> Option<T> {
+    pub(super) fn with<T>(&self, number: Word, look: impl FnOnce(&Arc<S>) -> T) -> Option<T> {
         let (page_ix, place) = position(number);
-        self.page(page_ix)?.cells.get(place)?.as_ref().map(look)
+        self.pages.get(page_ix)?.lock().as_ref()?.cells[place].as_ref().map(look)
     }
 
-    /// Adds a new state, which waits to be expanded.
+    /// For how long a state stays, if it is in memory.
+    pub(super) fn keep_of(&self, number: Word) -> Option<Keep> {
+        let (page_ix, place) = position(number);
+        let page = self.pages.get(page_ix)?.lock();
+        page.as_ref().filter(|page| page.cells[place].is_some()).map(|page| page.keeps[place])
+    }
+
+    /// Adds a state, or lets it stay longer. A cached one stays until it is [listed](Self::list_as_cached).
     #[inline]
-    pub(super) fn add(&self, number: Word, state: Handle<S>) {
+    pub(super) fn add(&self, number: Word, state: &Arc<S>, keep: Keep) {
         let (page_ix, place) = position(number);
         let mut page = self.pages.cell(page_ix).lock();
-        if page.cells.is_empty() {
-            page.cells.resize_with(PAGE_STATES, || None);
-            self.page_count.fetch_add(1, Ordering::Relaxed);
+        let page = page.get_or_insert_with(|| self.new_page());
+
+        if page.cells[place].is_some() {
+            page.keeps[place] = page.keeps[place].max(keep);
+        } else {
+            page.cells[place] = Some(Arc::clone(state));
+            page.keeps[place] = keep;
+            page.state_count += 1;
         }
-
-        page.cells[place] = Some(state);
-        page.waiting |= 1 << place;
     }
 
-    /// Drops a state at once.
-    pub(super) fn remove(&self, number: Word) {
-        let (page_ix, place) = position(number);
-        let Some(mut page) = self.page(page_ix).filter(|page| !page.cells.is_empty()) else { return };
-
-        page.cells[place] = None;
-        page.waiting &= !(1 << place);
-        self.drop_unless_needed(&mut page);
+    #[cold]
+    fn new_page(&self) -> Box<Page<S>> {
+        self.page_count.fetch_add(1, Ordering::Relaxed);
+        Box::new(Page { cells: [const { None }; PAGE_STATES], keeps: [Keep::Cached; PAGE_STATES], state_count: 0 })
     }
 
-    /// Notes that a state is expanded. It is dropped with its page, some time after the last state of that page.
+    /// Drops states that are expanded. If the cache has had to grow, they are needed again, and move there instead.
+    pub(super) fn release(&self, numbers: &[Word]) {
+        if self.growth.load(Ordering::Relaxed) > 0 {
+            return self.release_soon(numbers);
+        }
+        for number in numbers {
+            self.take(*number, Keep::UntilExpanded);
+        }
+    }
+
+    /// Moves states that are expanded to the cache.
+    pub(super) fn release_soon(&self, numbers: &[Word]) {
+        for (page_ix, place) in numbers.iter().copied().map(position) {
+            if let Some(page) = self.pages.cell(page_ix).lock().as_mut()
+                && page.keeps[place] == Keep::UntilExpanded
+            {
+                page.keeps[place] = Keep::Cached;
+            }
+        }
+        self.list_as_cached(numbers.iter().copied());
+    }
+
+    /// Puts states at the end of the cache, and drops its oldest ones if it is too full.
+    pub(super) fn list_as_cached(&self, numbers: impl Iterator<Item = Word>) {
+        let mut cached = self.cached.lock();
+        cached.extend(numbers);
+        let excess = cached.len().saturating_sub(CACHED_STATES_MIN + self.growth.load(Ordering::Relaxed));
+        let oldest = SmallVec::<[Word; 64]>::from_iter(cached.drain(..excess));
+        drop(cached);
+
+        for number in oldest {
+            self.take(number, Keep::Cached);
+        }
+    }
+
+    pub(super) fn grow_cache(&self, state_count: usize) {
+        self.growth.fetch_add(state_count, Ordering::Relaxed);
+    }
+
+    /// Removes a state, unless it must stay longer than that.
     #[inline]
-    pub(super) fn mark_expanded(&self, number: Word) {
+    fn take(&self, number: Word, keep_max: Keep) -> Option<Arc<S>> {
         let (page_ix, place) = position(number);
-        let Some(mut page) = self.page(page_ix) else { return };
+        let mut locked = self.pages.get(page_ix)?.lock();
+        let page = locked.as_mut().filter(|page| page.keeps[place] <= keep_max)?;
+        let state = page.cells[place].take()?;
 
-        let was_last = page.waiting == 1 << place;
-        page.waiting &= !(1 << place);
-        drop(page);
-
-        if was_last {
-            self.list_as_expanded(page_ix);
-        }
-    }
-
-    fn list_as_expanded(&self, page_ix: usize) {
-        let mut expanded = self.expanded.lock();
-        expanded.page_ixs.push_back(page_ix);
-        let share = self.page_count.load(Ordering::Relaxed).div_ceil(PAGES_PER_EXPANDED);
-        expanded.count_max = expanded.count_max.max(share);
-
-        if expanded.page_ixs.len() > expanded.count_max
-            && let Some(oldest) = expanded.page_ixs.pop_front()
-        {
-            self.drop_unless_needed(&mut self.pages.cell(oldest).lock());
-        }
-    }
-
-    /// The newest page can get a state that waits after it was listed as expanded.
-    fn drop_unless_needed(&self, page: &mut Page<S>) {
-        if page.waiting == 0 && !page.cells.is_empty() {
-            *page = Page::default();
+        page.state_count -= 1;
+        if page.state_count == 0 {
+            *locked = None;
             self.page_count.fetch_sub(1, Ordering::Relaxed);
         }
+        Some(state)
     }
 
-    /// Its size in bytes, without the heap memory that states own.
+    /// Its size in bytes, without the states.
     pub(super) fn bytes(&self) -> usize {
-        self.pages.bytes() + self.page_count.load(Ordering::Relaxed) * PAGE_STATES * size_of::<Option<Handle<S>>>()
+        let page_bytes = self.page_count.load(Ordering::Relaxed) * size_of::<Page<S>>();
+        self.pages.bytes() + page_bytes + self.cached.lock().capacity() * size_of::<Word>()
     }
 }

@@ -68,6 +68,11 @@ impl Ids {
     pub fn iter(self) -> impl Iterator<Item = Id> {
         (0..64).map(Id::from).filter(move |id| self.contains(*id))
     }
+
+    /// A bit for each member.
+    pub(crate) fn bits(self) -> u64 {
+        self.0
+    }
 }
 
 fn bit(id: Id) -> u64 {

@@ -98,6 +98,7 @@ kinds! {
     DeclaredSymmetry, "declared-symmetry", DeclaredSymmetry, Any,
         "assumes: states with one representative behave alike (tested, not proved)";
     DeclaredFairness, "declared-fairness", Assumes, First, "liveness assumes: ";
+    Fingerprints, "fingerprints", Assumes, First, "assumes: no two states have the same fingerprint of 96 bits. ";
     Code, "code", Assumes, First, "";
     Intended, "intended", Advice, Any, "the defaults are violated on purpose: ";
     Oversight, "oversight", Advice, Unrefuted, "";

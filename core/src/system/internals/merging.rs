@@ -4,7 +4,7 @@
 //! [representative](Merging::represent). The model may be wrong about its symmetry, so the search
 //! [confirms](Confirmation::confirm) it before any verdict.
 
-use crate::system::{Observation, PropertySet, Successors, Word};
+use crate::system::{Observation, Word};
 
 /// Merges states that behave alike, such as those that differ only in the names of nodes.
 pub trait Merging: Sync {
@@ -21,13 +21,6 @@ pub trait Merging: Sync {
     /// Whether [`represent`](Self::represent) chooses by content, so that all processes choose alike. A choice by
     /// the numbers of words would differ between them.
     fn represents_by_content(&self) -> bool;
-}
-
-/// Computes the representatives of a state's successors, without numbering the successors themselves.
-pub trait Representatives: Sync {
-    /// Replaces `out` by the steps to the representatives that differ from `state`. Returns the properties among
-    /// `open_steps` that a real step violates.
-    fn expand(&self, state: &[Word], open_steps: PropertySet, out: &mut Successors) -> PropertySet;
 }
 
 /// Verifies that merging states was sound.

@@ -26,9 +26,12 @@ mod search;
 mod tables;
 
 pub use liveness::{ActionClasses, IdleSteps, PropertyConditions, StepFairness, TimerFairness, Urgency};
-pub use merging::{Confirmation, Merging, PathConfirmation, Representatives};
+pub use merging::{Confirmation, Merging, PathConfirmation};
 pub use report::{
     ClientHistory, CodeFailures, FormerTraces, ModelNotes, Observables, ReportInternals, StepEvidence, Survey,
 };
-pub use search::{BatchExpansion, ReductionViews, SearchInternals, SearchLog, StepLabels, Verifiers, WorkMeter};
+pub use search::{
+    BatchExpansion, Expanded, OwnExpansion, RecordedSteps, ReductionViews, SearchInternals, SearchLog, StepLabels,
+    Verifiers, WorkMeter,
+};
 pub use tables::{ResourceUsage, SavedTables, StepCache};

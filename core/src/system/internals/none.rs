@@ -32,7 +32,8 @@ impl SearchInternals<'_> {
         fairness: None,
         labels: None,
         classes: None,
-        representatives: None,
+        expansion: None,
+        recorded: None,
         repeats: None,
     };
 }

@@ -7,12 +7,12 @@
 //! A state is a vector of [`Word`]s.
 
 use super::liveness::{ActionClasses, IdleSteps, PropertyConditions, StepFairness, TimerFairness, Urgency};
-use super::merging::{Confirmation, Merging, PathConfirmation, Representatives};
+use super::merging::{Confirmation, Merging, PathConfirmation};
 use super::tables::{ResourceUsage, SavedTables, StepCache};
 use crate::hash_maps::Repeats;
 use crate::system::{
-    BareSystem, Batch, ConditionVerifier, Conflict, Feature, Label, NodeSystem, Oversight, Preserved, Shortcuts,
-    StarSystem, Successors, SymmetryVerifier, Word,
+    BareSystem, Batch, ConditionVerifier, Conflict, Feature, Label, NodeSystem, Oversight, Preserved, PropertySet,
+    Shortcuts, StarSystem, Successors, SymmetryVerifier, Word,
 };
 
 /// A system's implementation of each job that searches need.
@@ -39,8 +39,10 @@ pub struct SearchInternals<'a> {
     pub labels: Option<&'a dyn StepLabels>,
     /// Without it, the kind of a step alone decides its fairness.
     pub classes: Option<&'a dyn ActionClasses>,
-    /// Without it, a search represents each successor on its own.
-    pub representatives: Option<&'a dyn Representatives>,
+    /// Without it, the search itself evaluates step properties and asks for representatives.
+    pub expansion: Option<&'a dyn OwnExpansion>,
+    /// Without it, the search expands its levels again to find a path.
+    pub recorded: Option<&'a dyn RecordedSteps>,
     /// Without it, nothing is known about the hash maps of the model.
     pub repeats: Option<&'a Repeats>,
 }
@@ -68,6 +70,29 @@ pub trait BatchExpansion: Sync {
     /// Adds the transitions of all states of a batch, none of which leaves the explored state space. Returns `false`,
     /// and adds nothing, if the states must be expanded one by one.
     fn expand_batch(&self, batch: &mut Batch) -> bool;
+}
+
+/// Expands many states in a system whose successors are expensive to look at a second time, such as a design.
+pub trait OwnExpansion: Sync {
+    /// Adds the transitions of all states of a batch, under symmetry to the representatives. It evaluates the properties
+    /// `open_steps` on the real steps.
+    fn expand_batch(&self, batch: &mut Batch, open_steps: PropertySet) -> Vec<Expanded>;
+}
+
+/// What an [`OwnExpansion`] has noticed about the state of a batch with this index.
+#[derive(Clone, Copy, Debug)]
+pub enum Expanded {
+    /// It has no step, not even one that is cut.
+    Terminal(u8),
+    /// Some steps out of it violate these properties.
+    Violating(u8, PropertySet),
+}
+
+/// The steps of the batches so far, in a system whose first word numbers its states.
+pub trait RecordedSteps: Sync {
+    /// Indexed by that word: the number of steps to the nearest target. It may be too large for a state that is on no
+    /// shortest path from the start. `None` if some steps are not recorded.
+    fn distances(&self, targets: &[Box<[Word]>]) -> Option<Vec<u32>>;
 }
 
 /// Describes steps for random walks. Callers use [`labelled`](crate::system::labelled).
