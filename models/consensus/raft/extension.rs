@@ -4,10 +4,9 @@ use quorate::Rename;
 use quorate::model::{Cause, Step};
 use serde::Serialize;
 
-use super::Params;
 use super::message::Msg;
-use super::server::Server;
-use super::state::{FollowerRead, Role, Timer};
+use super::state::{FollowerRead, Status, Timer};
+use super::{Member, Params, Raft, State};
 
 /// An extension, named after its parameter. Each variant describes the step that counts for `extensions-used`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
@@ -53,34 +52,36 @@ impl Extension {
         all.into_iter().filter_map(|(extension, is_on)| is_on.then_some(extension))
     }
 
-    /// Whether this step of `server` shows the extension at work.
-    pub(super) fn acts_in(self, server: &Server, step: &Step<'_, Server>) -> bool {
-        let (Some(before), Some(after)) = (step.before, step.after) else { return false };
+    /// Whether this step shows the extension at work.
+    pub(super) fn acts_in(self, raft: &Raft, step: &Step<'_, Member>) -> bool {
+        let (Some(before), Some(after)) = (step.before.map(State::server), step.after.map(State::server)) else {
+            return false;
+        };
         let is_elected = before.leads().is_none() && after.leads().is_some();
         let is_deposed = before.leads().is_some() && after.leads().is_none();
         match self {
             Self::Refusals => {
-                let gives_up = matches!((&before.role, &after.role), (Role::Candidate { .. }, Role::Follower));
+                let gives_up = matches!((&before.role, &after.role), (Status::Candidate { .. }, Status::Follower));
                 gives_up && matches!(step.cause, Cause::Deliver { msg: Msg::Behind { .. }, .. })
             }
             Self::Hints => match (&before.role, &after.role) {
-                (Role::Leader { next: old, .. }, Role::Leader { next: new, .. }) => {
+                (Status::Leader { next: old, .. }, Status::Leader { next: new, .. }) => {
                     old.iter().zip(new).any(|(old, new)| new + 1 < *old)
                 }
                 _ => false,
             },
             Self::CheckQuorum => is_deposed && matches!(step.cause, Cause::Timeout(Timer::CheckQuorum)),
             Self::Sticky => is_elected && after.durable.term > 1,
-            Self::Leases if server.params.reads || server.params.follower_reads => {
-                let has_read = |role: &Role| matches!(role, Role::Leader { read: Some(_), .. });
-                server.holds_lease(before) && !has_read(&before.role) && has_read(&after.role)
+            Self::Leases if raft.params.reads || raft.params.follower_reads => {
+                let has_read = |role: &Status| matches!(role, Status::Leader { read: Some(_), .. });
+                before.holds_lease(step.node, raft) && !has_read(&before.role) && has_read(&after.role)
             }
-            Self::Leases => !server.holds_lease(before) && server.holds_lease(after),
+            Self::Leases => !before.holds_lease(step.node, raft) && after.holds_lease(step.node, raft),
             Self::FollowerReads => {
                 before.has_open_follower_read() && after.follower_read == Some(FollowerRead::Closed) && after.commit > 0
             }
-            Self::Transfer => is_elected && matches!(before.role, Role::Candidate { by_transfer: true, .. }),
-            Self::Learners => server.is_outside(before) && after.durable.log.len() > before.durable.log.len(),
+            Self::Transfer => is_elected && matches!(before.role, Status::Candidate { by_transfer: true, .. }),
+            Self::Learners => before.is_outside(step.node, raft) && after.durable.log.len() > before.durable.log.len(),
             Self::StoredConfig => before.config != after.config,
             Self::FastHeartbeats => is_deposed && after.is_dispatching,
         }

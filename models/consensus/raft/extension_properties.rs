@@ -6,13 +6,12 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 use quorate::{Id, fields};
 
-use super::Raft;
 use super::extension::Extension;
 use super::ghost::{Breach, Ghost};
 use super::log::{Log, Term};
 use super::properties::first_found;
-use super::server::Server;
-use super::state::{Role, Transfer};
+use super::state::{Status, Transfer};
+use super::{Member, Raft, State};
 
 /// The properties of all extensions.
 pub(super) fn all() -> Vec<Property<Raft>> {
@@ -48,19 +47,19 @@ struct Replica {
     relies_on: Vec<(Id, usize)>,
 }
 
-fn matches(raft: &Raft, node: &Node<'_, Server>) -> Option<Replica> {
-    let me = node.state.filter(|_| raft.params.hints)?;
+fn matches(raft: &Raft, node: &Node<'_, Member>) -> Option<Replica> {
+    let me = node.state.map(State::server).filter(|_| raft.params.hints)?;
     let relies_on = match &me.role {
-        Role::Leader { matched, .. } => (0..).map(Id::from).zip(matched.iter().copied()).collect(),
+        Status::Leader { matched, .. } => (0..).map(Id::from).zip(matched.iter().copied()).collect(),
         _ => Vec::new(),
     };
     Some(Replica { id: node.id, term: me.durable.term, log: me.durable.log.clone(), relies_on })
 }
 
-fn successor(raft: &Raft, node: &Node<'_, Server>) -> Option<Replica> {
-    let me = node.state.filter(|_| raft.params.transfer)?;
+fn successor(raft: &Raft, node: &Node<'_, Member>) -> Option<Replica> {
+    let me = node.state.map(State::server).filter(|_| raft.params.transfer)?;
     let relies_on = match me.role {
-        Role::Leader { transfer: Some(Transfer::Sent(target)), .. } => vec![(target, me.durable.log.len())],
+        Status::Leader { transfer: Some(Transfer::Sent(target)), .. } => vec![(target, me.durable.log.len())],
         _ => Vec::new(),
     };
     Some(Replica { id: node.id, term: me.durable.term, log: me.durable.log.clone(), relies_on })
@@ -93,9 +92,9 @@ fn leader_refused(_: &Raft, breaches: &BTreeSet<Breach>) -> Option<Evidence> {
 }
 
 /// A leader's term and id, and whether it holds a lease.
-fn lease(raft: &Raft, node: &Node<'_, Server>) -> Option<(Term, Id, bool)> {
-    let me = node.state.filter(|_| raft.params.leases > 0)?;
-    Some((me.leads()?, node.id, raft.server(node.id).holds_lease(me)))
+fn lease(raft: &Raft, node: &Node<'_, Member>) -> Option<(Term, Id, bool)> {
+    let me = node.state.map(State::server).filter(|_| raft.params.leases > 0)?;
+    Some((me.leads()?, node.id, me.holds_lease(node.id, raft)))
 }
 
 fn superseded(_: &Raft, leaders: &[Option<(Term, Id, bool)>]) -> Option<Evidence> {
@@ -104,8 +103,8 @@ fn superseded(_: &Raft, leaders: &[Option<(Term, Id, bool)>]) -> Option<Evidence
     Some(Evidence::new(format!("{holder:?} holds a lease in term {term}, and {leader:?} leads in term {latest}")))
 }
 
-fn outdated_config(raft: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
-    let me = node.state.filter(|_| raft.params.stored_config)?;
+fn outdated_config(raft: &Raft, node: &Node<'_, Member>) -> Option<Evidence> {
+    let me = node.state.map(State::server).filter(|_| raft.params.stored_config)?;
     let [used, latest] = [me.config, me.durable.log.latest_config()]
         .map(|found| found.map_or(raft.params.first(), |(_, config)| config));
     (used != latest).then(|| Evidence::new(format!("{:?} uses the members {used}, and its log has {latest}", node.id)))

@@ -13,8 +13,8 @@ use super::config::{Config, Members};
 use super::extension::Extension;
 use super::log::{Entry, Log, Term};
 use super::message::Msg;
-use super::server::Server;
-use super::state::{FollowerRead, Read, Role, ServerState, Timer, is_default};
+use super::state::{FollowerRead, Read, Server, Status, Timer, is_default};
+use super::{Member, Raft, State};
 use crate::consensus::tally::Operation;
 
 pub(super) type Won = BTreeSet<(Term, Id, Log)>;
@@ -199,27 +199,28 @@ impl Serialize for Ghost {
 }
 
 /// What a step adds to the ghost.
-pub(super) fn observe(server: &Server, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
-    let params = &server.params;
-    facts.extend(Extension::enabled(params).filter(|extension| extension.acts_in(server, step)).map(Fact::Used));
+pub(super) fn observe(raft: &Raft, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+    let params = &raft.params;
+    facts.extend(Extension::enabled(params).filter(|extension| extension.acts_in(raft, step)).map(Fact::Used));
     if params.check_quorum {
-        of_contacts(server, step, facts);
+        of_contacts(raft, step, facts);
     }
     if params.sticky {
         facts.extend(refused_leader(step).map(Fact::Breach));
     }
-    let Some(after) = step.after else { return };
-    of_election(step.node, step.before, after, facts);
-    of_commitment(step.node, step.before, after, facts);
-    let steps_down = step.before.and_then(ServerState::leads) == Some(after.durable.term) && after.leads().is_none();
+    let before = step.before.map(State::server);
+    let Some(after) = step.after.map(State::server) else { return };
+    of_election(step.node, before, after, facts);
+    of_commitment(step.node, before, after, facts);
+    let steps_down = before.and_then(Server::leads) == Some(after.durable.term) && after.leads().is_none();
     let fails_check = steps_down && matches!(step.cause, Cause::Timeout(Timer::CheckQuorum));
     if steps_down && !fails_check {
         facts.push(Fact::SteppedDown);
     }
-    of_log(step.node, step.before, after, facts);
-    of_read(step.node, step.before, after, facts);
-    of_follower_read(step.node, step.before, after, facts);
-    if let Some(before) = step.before.filter(|_| params.clients) {
+    of_log(step.node, before, after, facts);
+    of_read(step.node, before, after, facts);
+    of_follower_read(step.node, before, after, facts);
+    if let Some(before) = before.filter(|_| params.clients) {
         of_client(params.servers, before, after, facts);
     }
     if !params.pre_vote {
@@ -228,29 +229,29 @@ pub(super) fn observe(server: &Server, step: &Step<'_, Server>, facts: &mut Fact
     if fails_check || matches!(step.cause, Cause::Timeout(Timer::Election | Timer::Silence) | Cause::Restart) {
         facts.push(Fact::Silent(step.node));
     }
-    let stands = |state: &ServerState| (state.durable.voted_for == Some(step.node)).then_some(state.durable.term);
-    if stands(after) != step.before.and_then(stands) {
+    let stands = |state: &Server| (state.durable.voted_for == Some(step.node)).then_some(state.durable.term);
+    if stands(after) != before.and_then(stands) {
         facts.extend(stands(after).map(Fact::Stood));
     }
 }
 
-fn of_election(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
-    let vote = |me: &ServerState| me.durable.voted_for.map(|candidate| (me.durable.term, candidate));
+fn of_election(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
+    let vote = |me: &Server| me.durable.voted_for.map(|candidate| (me.durable.term, candidate));
     if let Some((term, candidate)) = vote(after)
         && before.and_then(vote) != Some((term, candidate))
     {
         facts.push(Fact::Voted(term, server, candidate));
     }
     if let Some(term) = after.leads()
-        && before.and_then(ServerState::leads) != Some(term)
+        && before.and_then(Server::leads) != Some(term)
     {
         facts.push(Fact::Won(term, server, after.durable.log.clone()));
     }
 }
 
-fn of_commitment(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_commitment(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
     // Entries in a snapshot are applied, so they count as committed.
-    let reached = |me: &ServerState| me.commit.max(me.durable.snapshot);
+    let reached = |me: &Server| me.commit.max(me.durable.snapshot);
     let known = before.map_or(0, reached);
     let new = (known + 1..=reached(after)).filter_map(|index| Some((index, after.durable.log.get(index)?)));
     facts.extend(new.map(|(index, entry)| Fact::Committed(after.durable.term, index, entry)));
@@ -259,7 +260,7 @@ fn of_commitment(server: Id, before: Option<&ServerState>, after: &ServerState, 
     }
 }
 
-fn of_log(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_log(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
     let Some(before) = before else { return };
     let was = &before.durable.log;
     let is = &after.durable.log;
@@ -278,7 +279,7 @@ fn of_log(server: Id, before: Option<&ServerState>, after: &ServerState, facts: 
     }
 }
 
-fn of_read(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_read(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
     let (was, Some(is)) = (before.and_then(read_of), read_of(after)) else { return };
     if was.is_none() {
         facts.push(Fact::Asked(server));
@@ -288,8 +289,8 @@ fn of_read(server: Id, before: Option<&ServerState>, after: &ServerState, facts:
     }
 }
 
-fn of_follower_read(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
-    match (before.is_some_and(ServerState::has_open_follower_read), after.follower_read) {
+fn of_follower_read(server: Id, before: Option<&Server>, after: &Server, facts: &mut Facts<Fact>) {
+    match (before.is_some_and(Server::has_open_follower_read), after.follower_read) {
         (false, Some(FollowerRead::Asked(_))) => facts.push(Fact::Asked(server)),
         (true, Some(FollowerRead::Closed)) => facts.push(Fact::Answered(server, after.commit)),
         _ => {}
@@ -297,30 +298,30 @@ fn of_follower_read(server: Id, before: Option<&ServerState>, after: &ServerStat
 }
 
 /// Records the answers that reach a leader, independently of the leader's own count.
-fn of_contacts(server: &Server, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
-    let Some(term) = step.before.and_then(ServerState::leads) else { return };
-    let Some(after) = step.after.filter(|after| after.leads().is_some()) else {
+fn of_contacts(raft: &Raft, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+    let Some(term) = step.before.map(State::server).and_then(Server::leads) else { return };
+    let Some(after) = step.after.map(State::server).filter(|after| after.leads().is_some()) else {
         return facts.push(Fact::ContactsExpired(step.node));
     };
     match step.cause {
         Cause::Deliver { src, msg } if msg.is_follower_answer(term) => facts.push(Fact::Contact(step.node, src)),
         Cause::Timeout(Timer::CheckQuorum) => {
-            facts.extend([Fact::PassedCheck(step.node, server.config(after)), Fact::ContactsExpired(step.node)]);
+            facts.extend([Fact::PassedCheck(step.node, after.config(raft)), Fact::ContactsExpired(step.node)]);
         }
         _ => {}
     }
 }
 
-fn refused_leader(step: &Step<'_, Server>) -> Option<Breach> {
+fn refused_leader(step: &Step<'_, Member>) -> Option<Breach> {
     let Cause::Deliver { src, msg: Msg::RequestPreVote { term, end } } = step.cause else { return None };
-    let me = step.after?;
+    let me = step.after.map(State::server)?;
     let is_due = me.leader == Some(src) && *term > me.durable.term && *end >= me.durable.log.end();
     (is_due && step.sent.is_empty()).then_some(Breach::LeaderRefused(step.node, src))
 }
 
 /// Records the requests and answers of the leader's client. Clients are not nodes: they are numbered by term, after the
 /// servers.
-fn of_client(servers: usize, before: &ServerState, after: &ServerState, facts: &mut Facts<Fact>) {
+fn of_client(servers: usize, before: &Server, after: &Server, facts: &mut Facts<Fact>) {
     let Some(term) = after.leads().filter(|_| before.leads() == after.leads()) else { return };
     let client = Id::from(servers + term - 1);
     let was = &before.durable.log;
@@ -341,9 +342,9 @@ fn of_client(servers: usize, before: &ServerState, after: &ServerState, facts: &
 }
 
 /// The read that a leader has taken from its own client.
-fn read_of(me: &ServerState) -> Option<Read> {
+fn read_of(me: &Server) -> Option<Read> {
     match &me.role {
-        Role::Leader { read, .. } => read.clone().filter(|read| read.follower.is_none()),
-        Role::Follower | Role::PreCandidate { .. } | Role::Candidate { .. } => None,
+        Status::Leader { read, .. } => read.clone().filter(|read| read.follower.is_none()),
+        Status::Follower | Status::PreCandidate { .. } | Status::Candidate { .. } => None,
     }
 }

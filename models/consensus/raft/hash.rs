@@ -8,7 +8,7 @@ use std::mem::discriminant;
 
 use super::ghost::Ghost;
 use super::message::Msg;
-use super::state::{Durable, Read, Role, ServerState, is_default};
+use super::state::{Durable, Read, Server, Status, is_default};
 
 struct IfUsed<'a, T>(&'a T);
 
@@ -33,7 +33,7 @@ macro_rules! hash_struct {
 }
 
 hash_struct!(Durable { term, voted_for, log, snapshot; config });
-hash_struct!(ServerState { durable, commit, hears_leader, role; leader, config, follower_read, is_dispatching });
+hash_struct!(Server { durable, commit, hears_leader, role; leader, config, follower_read, is_dispatching });
 hash_struct!(Read { index, confirmed, is_answered; follower });
 
 impl Hash for Ghost {
@@ -64,7 +64,7 @@ impl Hash for Ghost {
     }
 }
 
-impl Hash for Role {
+impl Hash for Status {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         discriminant(self).hash(hasher);
         match self {

@@ -1,5 +1,11 @@
 //! Raft: servers elect a leader, which replicates one log.
 //!
+//! How can servers apply the same entries in the same order, and never lose a committed one, although leaders crash?
+//!
+//! Server 0 wins term 1 with the vote of server 1. It appends an entry, server 1 copies it, and with two of three it is
+//! committed. Server 0 crashes. Server 2, which lacks the entry, campaigns in term 2, and server 1 refuses, because its own
+//! log is more up-to-date. Only a server with the entry can win, and it then copies its log to the others.
+//!
 //! **Source.** Diego Ongaro and John Ousterhout, [*In Search of an Understandable Consensus Algorithm*] (extended
 //! version, 2014), cited by "section" and "figure". Ongaro's [thesis], *Consensus: Bridging Theory and Practice*
 //! (2014), with the correction of chapter 4 that its errata list.
@@ -103,14 +109,9 @@ mod state;
 mod stored_config;
 mod transfer;
 
-use std::collections::BTreeMap;
-
-use quorate::model::{
-    Cause, Deviations, Environment, Facts, Hints, LogInvariant, NetworkKind, Node, Property, Protocol, ProtocolInfo,
-    Reductions, Roster, Step, Symmetry,
-};
+use quorate::Envelope;
+use quorate::model::{Cause, Environment, Facts, Hints, LogInvariant, Node, Step, StoragePart, Symmetry};
 use quorate::system::Linearization;
-use quorate::{Envelope, Id};
 
 use super::tally::Tally;
 
@@ -119,246 +120,54 @@ pub use deviation::Deviation;
 pub use extension::Extension;
 pub use ghost::{Breach, Fact, Ghost};
 pub use log::{Entry, Log, Position, Term};
-pub use message::Msg;
 pub use params::{Direction, Membership, Params, Start};
-pub use server::Server;
-pub use state::{Durable, FollowerRead, Lease, Read, Role, ServerState, Timer, Transfer};
+pub use state::{Durable, FollowerRead, Lease, Read, Server, Status, Transfer};
 
-/// Raft with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Raft {
-    params: Params,
-    /// The servers, indexed by id.
-    servers: Vec<Server>,
-}
+quorate::protocol! {
+    /// Raft.
+    pub protocol Raft;
+    source "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (ATC 2014; extended version), \
+            sections 5 to 8; Ongaro's thesis (2014), chapters 3 and 4, 5.1, 6.2, 6.4, 9.6 and 10.2.1";
+    modelled "leader election, log replication, commitment, stable storage, pre-votes, check-quorum, transfer of \
+              leadership, reads by read index, under leases and at followers, clients of one leader each, changes of \
+              the membership, one server at a time or by joint consensus, learners, snapshots";
+    left_out "client sessions; the empty entry that begins a term, so a leader without a request serves no read; \
+              several reads in one term; a state machine that lags behind the commit index; pipelining; chunks of \
+              snapshots; commands, because leader, term and index identify an entry";
 
-impl Raft {
-    /// The actor of one server.
-    ///
-    /// # Panics
-    /// If the cluster has no such server.
-    pub fn server(&self, id: Id) -> &Server {
-        &self.servers[usize::from(id)]
-    }
-}
+    params Params;
+    deviations Deviation;
 
-impl Protocol for Raft {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft",
-        title: "Raft",
-        source: "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (ATC 2014; extended \
-                 version), sections 5 to 8; Ongaro's thesis (2014), chapters 3 and 4, 5.1, 6.2, 6.4, 9.6 and 10.2.1",
-        modelled: "leader election, log replication, commitment, stable storage, pre-votes, check-quorum, transfer of \
-                   leadership, reads by read index, under leases and at followers, clients of one leader each, changes \
-                   of the membership, one server at a time or by joint consensus, learners, snapshots",
-        left_out: "client sessions; the empty entry that begins a term, so a leader without a request serves no read; \
-                   several reads in one term; a state machine that lags behind the commit index; pipelining; chunks \
-                   of snapshots; commands, because leader, term and index identify an entry",
-    };
+    require params.candidates <= params.servers,
+        "{} candidates are more than the {} servers", params.candidates, params.servers;
+    require params.members <= params.servers, "{} members are more than the {} servers", params.members, params.servers;
+    /// The initial configuration.
+    let first: Config = params.first();
+    require params.start.unmet_size(&params).is_none(),
+        "this start needs {}", params.start.unmet_size(&params).unwrap_or_default();
+    require !params.clients || matches!(params.start, Start::Empty | Start::Leader),
+        "`clients` needs a start without entries: `empty` or `leader`";
+    require params.requests <= 8 || !matches!(params.start, Start::Figure8 | Start::Deposed),
+        "this start puts all requests into a log: it needs bounds, and `requests` of at most 8";
+    require params.leases == 0 || params.sticky,
+        "`leases` needs `sticky=true`: followers must not vote while they hear a leader";
+    require !(params.clients && params.fast_heartbeats),
+        "`clients` cannot be combined with `fast_heartbeats`: turn one of them off";
 
-    const LOG_INVARIANTS: &'static [LogInvariant] = &[
-        LogInvariant::one_node("election-safety", "role", "Leader", "durable.term"),
-        LogInvariant::one_choice("votes-once", "durable.voted_for", "durable.term"),
-    ];
+    /// A message.
+    type Msg = message::Msg;
+    /// What may happen to a server at any moment.
+    type Timer = state::Timer;
 
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
+    role server: [Server; params.servers] from params.start.state(id, params);
+    storage Durable;
+    symmetric server;
+    // A message may come late, more than once, or never (section 5.1: servers repeat what is not answered).
+    network Duplicating;
+    history Ghost = params.start.ghost();
+    properties properties::all().into_iter().chain(extension_properties::all()).collect::<Vec<_>>();
 
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Server;
-    type History = Ghost;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.candidates > params.servers {
-            return Err(format!("{} candidates are more than the {} servers", params.candidates, params.servers));
-        }
-        if params.members > params.servers {
-            return Err(format!("{} members are more than the {} servers", params.members, params.servers));
-        }
-        if let Some((servers, members)) = params.start.required_size()
-            && (params.servers != servers || params.first() != Config::Simple(Members::first(members)))
-        {
-            return Err(format!("this start needs `servers={servers}` and `members={members}`"));
-        }
-        if params.clients && !matches!(params.start, Start::Empty | Start::Leader) {
-            return Err("`clients` needs a start without entries: `empty` or `leader`".to_owned());
-        }
-        if params.requests > 8 && matches!(params.start, Start::Figure8 | Start::Deposed) {
-            return Err(
-                "this start puts all requests into a log: it needs bounds, and `requests` of at most 8".to_owned()
-            );
-        }
-        if params.leases > 0 && !params.sticky {
-            return Err("`leases` needs `sticky=true`: followers must not vote while they hear a leader".to_owned());
-        }
-        if params.clients && params.fast_heartbeats {
-            return Err("`clients` cannot be combined with `fast_heartbeats`: turn one of them off".to_owned());
-        }
-        let ids = || (0..params.servers).map(Id::from);
-        let server = |id| Server {
-            id,
-            peers: ids().filter(|peer| *peer != id).collect(),
-            params: params.clone(),
-            deviations,
-            first: params.first(),
-            initial: params.start.state(id, &params),
-        };
-        Ok(Self { servers: ids().map(server).collect(), params })
-    }
-
-    fn roster(&self) -> Roster<Server> {
-        Roster::new().role("server", self.servers.iter().cloned())
-    }
-
-    /// A message may come late, more than once, or never (section 5.1: servers repeat what is not answered).
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn storage_parts(&self) -> Vec<quorate::model::StoragePart<Durable>> {
-        vec![disk::LOG]
-    }
-
-    fn history(&self) -> Ghost {
-        self.params.start.ghost()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
-        ghost::observe(self.server(step.node), step, facts);
-    }
-
-    fn tick_clock(&self, _: Id, state: &mut ServerState) {
-        state.tick();
-    }
-
-    fn linearization(ghost: &Ghost) -> Option<Linearization> {
-        ghost.calls.calls().next().map(|_| ghost.calls.linearization(Tally::default()))
-    }
-
-    /// Servers are interchangeable unless they differ in their election timer, reads, membership or initial state.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        let is_first_leader = |ix: usize| match self.params.start {
-            Start::Empty => Some(false),
-            Start::Leader | Start::Committed => Some(ix == 0),
-            Start::Figure8
-            | Start::Overwritten
-            | Start::Removed
-            | Start::Begun
-            | Start::Deposed
-            | Start::Diverged
-            | Start::Contested
-            | Start::Promoted => None,
-        };
-        let mut kinds: BTreeMap<(bool, bool, bool, bool), Vec<Id>> = BTreeMap::new();
-        for ix in 0..self.params.servers {
-            let server = Id::from(ix);
-            let kind = (
-                is_first_leader(ix)?,
-                self.params.campaigns(server),
-                self.params.first().contains(server),
-                self.params.is_reader(server),
-            );
-            kinds.entry(kind).or_default().push(server);
-        }
-        Some(Symmetry::of_groups(kinds.into_values()))
-    }
-
-    /// Votes, requests for votes and replies to a leader are stale if their term is over for their receiver: it ignores
-    /// them, and its term survives a crash. Other requests are not stale, since the receiver answers them with its own
-    /// term.
-    fn is_stale(&self, node: &Node<'_, Server>, message: &Envelope<Msg>) -> bool {
-        let term = node.state.map(|state| state.durable.term).or_else(|| node.storage.map(|saved| saved.term));
-        let over = |of: Term| term.is_some_and(|term| of < term);
-        match message.msg {
-            // Every message makes the main thread append its entry first.
-            _ if self.params.fast_heartbeats => false,
-            Msg::Vote { term }
-            | Msg::Appended { term, .. }
-            | Msg::Confirmed { term }
-            | Msg::NotAppended { term, .. }
-            | Msg::LeaseAck { term, .. }
-            | Msg::RequestReadIndex { term }
-            | Msg::ReadIndex { term, .. }
-            | Msg::TimeoutNow { term } => over(term),
-            Msg::RequestVote { term, .. } => over(term) && !self.params.refusals,
-            Msg::RequestLease { .. }
-            | Msg::PreVote { .. }
-            | Msg::RequestPreVote { .. }
-            | Msg::Behind { .. }
-            | Msg::Append { .. }
-            | Msg::InstallSnapshot { .. }
-            | Msg::Confirm { .. } => false,
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all().into_iter().chain(extension_properties::all()).collect()
-    }
-
-    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
-        // A leader begins a change only after it has committed an entry of its own term.
-        let can_commit = params.requests > 0 || matches!(params.start, Start::Committed | Start::Removed);
-        // Another configuration may be so small that it needs each of its members.
-        let has_all = params.membership == Membership::Fixed && params.members == 0;
-        let half = if has_all { params.servers.div_ceil(2) } else { 1 };
-
-        Hints::default()
-            .conditional(
-                environment.may_lose_nodes(half),
-                &["progress", "elects", "reads-answered"],
-                "a majority is up",
-            )
-            .unused_unless(params.membership != Membership::Fixed, &["membership", "changes", "direction"])
-            .unused_unless(params.leases > 0, &["lease_ticks"])
-            .unused_unless(params.start != Start::Empty, &["start"])
-            // The heading has the bounds themselves.
-            .unused_unless(false, &["bounded"])
-            .secondary(&[
-                "votes-once",
-                "leader-append-only",
-                "terms-in-order",
-                "match-accurate",
-                "config-current",
-                "extensions-used",
-            ])
-            .off_unless(params.membership == Membership::Fixed || can_commit, &["leader-completeness"], "-p requests=1")
-            .off_unless(
-                params.reads || params.follower_reads || params.leases > 0,
-                &["reads-current", "reads-answered", "answered"],
-                "-p reads=true",
-            )
-            .off_unless(params.clients, &["linearizable"], "-p clients=true")
-            .off_unless(properties::watches_first_leader(params), &["undisturbed"], "-p pre_vote=true -p start=leader")
-            .off_unless(
-                params.membership != Membership::Fixed || matches!(params.start, Start::Removed | Start::Begun),
-                &["steps-down", "change-committed", "change-undone", "leader-removed"],
-                "-p membership=single -p start=leader",
-            )
-            .off_unless(params.compaction, &["installed"], "-p compaction=true")
-            .off_unless(params.hints, &["match-accurate"], "-p hints=true")
-            .off_unless(params.check_quorum, &["in-contact"], "-p check_quorum=true")
-            .off_unless(params.sticky && params.pre_vote, &["leader-recognised"], "-p sticky=true -p pre_vote=true")
-            .off_unless(params.leases > 0, &["lease-exclusive"], "-p leases=1 -p sticky=true")
-            .off_unless(params.transfer, &["transfer-ready"], "-p transfer=true")
-            .off_unless(params.stored_config, &["config-current"], "-p stored_config=true")
-            .progress_assumes_if(
-                !params.resends && !environment.loss.total.allows_any(),
-                &["progress"],
-                "no message is lost",
-                "quorate check raft -p start=leader -p terms=1 --loss 2",
-            )
-            .progress_assumes(
-                "elects",
-                "split votes end before the last term",
-                r#"quorate check raft-timers --timing '{mode="timed",delay=0}' --crashes '{total=1,in_flight="lost"}'"#,
-            )
-    }
-
-    fn applies(&self, property: &str) -> bool {
-        property != "undisturbed" || properties::watches_first_leader(&self.params)
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::RequestVote { term, by_transfer: true, .. } => "RequestVote term {term}, by transfer",
             Msg::RequestVote { term, end, .. } => "RequestVote term {term}, {end}",
@@ -406,12 +215,159 @@ impl Protocol for Raft {
         }
     }
 
-    fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {
-        let roster = self.roster();
-        let server = &roster.members()[usize::from(step.node)].actor;
-        match step.cause {
-            Cause::Start => notes::start(server, step.after?),
-            _ => notes::step(server, step.before?, step.after?),
+    impl {
+        const LOG_INVARIANTS: &'static [LogInvariant] = &[
+            LogInvariant::one_node("election-safety", "role", "Leader", "durable.term"),
+            LogInvariant::one_choice("votes-once", "durable.voted_for", "durable.term"),
+        ];
+
+        fn storage_parts(&self) -> Vec<StoragePart<Durable>> {
+            vec![disk::LOG]
         }
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ghost::observe(self, step, facts);
+        }
+
+        fn linearization(ghost: &Ghost) -> Option<Linearization> {
+            ghost.calls.calls().next().map(|_| ghost.calls.linearization(Tally::default()))
+        }
+
+        /// Servers are interchangeable unless they differ in their election timer, reads, membership or initial state.
+        fn symmetry(&self) -> Option<Symmetry<Self>> {
+            let is_first_leader = |ix: usize| match self.params.start {
+                Start::Empty => Some(false),
+                Start::Leader | Start::Committed => Some(ix == 0),
+                Start::Figure8
+                | Start::Overwritten
+                | Start::Removed
+                | Start::Begun
+                | Start::Deposed
+                | Start::Diverged
+                | Start::Contested
+                | Start::Promoted => None,
+            };
+            let mut kinds: BTreeMap<(bool, bool, bool, bool), Vec<Id>> = BTreeMap::new();
+            for ix in 0..self.params.servers {
+                let server = Id::from(ix);
+                let kind = (
+                    is_first_leader(ix)?,
+                    self.params.campaigns(server),
+                    self.params.first().contains(server),
+                    self.params.is_reader(server),
+                );
+                kinds.entry(kind).or_default().push(server);
+            }
+            Some(Symmetry::of_groups(kinds.into_values()))
+        }
+
+        /// Votes, requests for votes and replies to a leader are stale if their term is over for their receiver: it ignores
+        /// them, and its term survives a crash. Other requests are not stale, since the receiver answers them with its own
+        /// term.
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            let term = node.state.map(|State::Server(me)| me.durable.term).or_else(|| node.storage.map(|saved| saved.term));
+            let over = |of: Term| term.is_some_and(|term| of < term);
+            match message.msg {
+                // Every message makes the main thread append its entry first.
+                _ if self.params.fast_heartbeats => false,
+                Msg::Vote { term }
+                | Msg::Appended { term, .. }
+                | Msg::Confirmed { term }
+                | Msg::NotAppended { term, .. }
+                | Msg::LeaseAck { term, .. }
+                | Msg::RequestReadIndex { term }
+                | Msg::ReadIndex { term, .. }
+                | Msg::TimeoutNow { term } => over(term),
+                Msg::RequestVote { term, .. } => over(term) && !self.params.refusals,
+                Msg::RequestLease { .. }
+                | Msg::PreVote { .. }
+                | Msg::RequestPreVote { .. }
+                | Msg::Behind { .. }
+                | Msg::Append { .. }
+                | Msg::InstallSnapshot { .. }
+                | Msg::Confirm { .. } => false,
+            }
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            // A leader begins a change only after it has committed an entry of its own term.
+            let can_commit = params.requests > 0 || matches!(params.start, Start::Committed | Start::Removed);
+            // Another configuration may be so small that it needs each of its members.
+            let has_all = params.membership == Membership::Fixed && params.members == 0;
+            let half = if has_all { params.servers.div_ceil(2) } else { 1 };
+
+            Hints::default()
+                .conditional(
+                    environment.may_lose_nodes(half),
+                    &["progress", "elects", "reads-answered"],
+                    "a majority is up",
+                )
+                .unused_unless(params.membership != Membership::Fixed, &["membership", "changes", "direction"])
+                .unused_unless(params.leases > 0, &["lease_ticks"])
+                .unused_unless(params.start != Start::Empty, &["start"])
+                // The heading has the bounds themselves.
+                .unused_unless(false, &["bounded"])
+                .secondary(&[
+                    "votes-once",
+                    "leader-append-only",
+                    "terms-in-order",
+                    "match-accurate",
+                    "config-current",
+                    "extensions-used",
+                ])
+                .off_unless(params.membership == Membership::Fixed || can_commit, &["leader-completeness"], "-p requests=1")
+                .off_unless(
+                    params.reads || params.follower_reads || params.leases > 0,
+                    &["reads-current", "reads-answered", "answered"],
+                    "-p reads=true",
+                )
+                .off_unless(params.clients, &["linearizable"], "-p clients=true")
+                .off_unless(properties::watches_first_leader(params), &["undisturbed"], "-p pre_vote=true -p start=leader")
+                .off_unless(
+                    params.membership != Membership::Fixed || matches!(params.start, Start::Removed | Start::Begun),
+                    &["steps-down", "change-committed", "change-undone", "leader-removed"],
+                    "-p membership=single -p start=leader",
+                )
+                .off_unless(params.compaction, &["installed"], "-p compaction=true")
+                .off_unless(params.hints, &["match-accurate"], "-p hints=true")
+                .off_unless(params.check_quorum, &["in-contact"], "-p check_quorum=true")
+                .off_unless(params.sticky && params.pre_vote, &["leader-recognised"], "-p sticky=true -p pre_vote=true")
+                .off_unless(params.leases > 0, &["lease-exclusive"], "-p leases=1 -p sticky=true")
+                .off_unless(params.transfer, &["transfer-ready"], "-p transfer=true")
+                .off_unless(params.stored_config, &["config-current"], "-p stored_config=true")
+                .progress_assumes_if(
+                    !params.resends && !environment.loss.total.allows_any(),
+                    &["progress"],
+                    "no message is lost",
+                    "quorate check raft -p start=leader -p terms=1 --loss 2",
+                )
+                .progress_assumes(
+                    "elects",
+                    "split votes end before the last term",
+                    r#"quorate check raft-timers --timing '{mode="timed",delay=0}' --crashes '{total=1,in_flight="lost"}'"#,
+                )
+        }
+
+        fn applies(&self, property: &str) -> bool {
+            property != "undisturbed" || properties::watches_first_leader(&self.params)
+        }
+
+        fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+            match step.cause {
+                Cause::Start => notes::start(self, step.after?.server()),
+                _ => notes::step(self, step.before?.server(), step.after?.server()),
+            }
+        }
+    }
+}
+
+/// The stateright actor of each node.
+pub type Member = quorate::short::Member<Raft>;
+
+impl State {
+    /// The state of the server: every node is one.
+    pub fn server(&self) -> &Server {
+        let Self::Server(me) = self;
+        me
     }
 }

@@ -9,9 +9,8 @@ use quorate::{Id, fields};
 use super::config::{Config, Members};
 use super::ghost::{Breach, Calls, Committed, Ghost, Won};
 use super::log::{Entry, Log, Term};
-use super::server::Server;
-use super::state::{Read, Role, ServerState};
-use super::{Membership, Params, Raft, Start};
+use super::state::{Read, Server, Status};
+use super::{Member, Membership, Params, Raft, Start, State};
 use crate::consensus::tally::Tally;
 
 /// The properties that apply without extensions too.
@@ -57,17 +56,17 @@ pub(super) fn all() -> Vec<Property<Raft>> {
             "progress",
             "In a final state with a majority up, the entries of a leader's own term are committed",
         )
-        .by_nodes(status, uncommitted),
+        .by_nodes(summary, uncommitted),
         Property::no_deadlock(
             "reads-answered",
             "In a final state with a majority up, every read that a leader accepted is answered",
         )
-        .by_nodes(status, unanswered),
+        .by_nodes(summary, unanswered),
         Property::no_deadlock(
             "elects",
             "In a final state with a majority up that includes a candidate, there is a leader or no term is left",
         )
-        .by_nodes(status, leaderless),
+        .by_nodes(summary, leaderless),
         Property::sometimes("elected", "A server becomes leader").by_fields(fields!(Ghost { won }, elected)),
         Property::sometimes("committed", "An entry is committed")
             .by_fields(fields!(Ghost { committed }, has_committed)),
@@ -136,9 +135,9 @@ struct Replica {
     appends_in: Option<Term>,
 }
 
-fn replica(raft: &Raft, node: &Node<'_, Server>) -> Option<Replica> {
-    let me = node.state?;
-    let appends_in = me.leads().filter(|_| raft.server(node.id).may_propose(me));
+fn replica(raft: &Raft, node: &Node<'_, Member>) -> Option<Replica> {
+    let me = node.state.map(State::server)?;
+    let appends_in = me.leads().filter(|_| me.may_propose(raft));
     Some(Replica { id: node.id, log: me.durable.log.clone(), appends_in })
 }
 
@@ -169,8 +168,8 @@ fn mismatch(Replica { id: one, log, .. }: &Replica, Replica { id: other, log: it
     )))
 }
 
-fn falls(_: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
-    let log = &node.state?.durable.log;
+fn falls(_: &Raft, node: &Node<'_, Member>) -> Option<Evidence> {
+    let log = &node.state.map(State::server)?.durable.log;
     let index = log.fall()?;
     let before = log.get(index - 1)?;
     let entry = log.get(index)?;
@@ -214,13 +213,13 @@ fn disturbed(raft: &Raft, silent: &BTreeSet<Id>, stood: &Term) -> Option<Evidenc
 }
 
 /// The latest configuration in a server's log.
-fn config(raft: &Raft, me: &ServerState) -> Config {
+fn config(raft: &Raft, me: &Server) -> Config {
     let log = &me.durable.log;
     log.config(log.len()).map_or(raft.params.first(), |(_, config)| config)
 }
 
-fn leads_from_outside(_: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
-    let me = node.state?;
+fn leads_from_outside(_: &Raft, node: &Node<'_, Member>) -> Option<Evidence> {
+    let me = node.state.map(State::server)?;
     let log = &me.durable.log;
     let (index, config) = log.config(log.len())?;
     let is_outside = index <= me.commit && me.leads().is_some() && !config.contains(node.id);
@@ -234,7 +233,7 @@ pub(super) fn first_found(_: &Raft, found: &[Option<Evidence>]) -> Option<Eviden
 
 /// What the conditions on final states read of a server that is up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Status {
+struct Summary {
     id: Id,
     term: Term,
     leads: bool,
@@ -247,11 +246,11 @@ struct Status {
     answered_follower: Option<Id>,
 }
 
-fn status(raft: &Raft, node: &Node<'_, Server>) -> Option<Status> {
-    let me = node.state?;
+fn summary(raft: &Raft, node: &Node<'_, Member>) -> Option<Summary> {
+    let me = node.state.map(State::server)?;
     let log = &me.durable.log;
     let has_backlog = me.leads() == Some(log.end().term) && me.commit < log.len();
-    Some(Status {
+    Some(Summary {
         id: node.id,
         term: me.durable.term,
         leads: me.leads().is_some(),
@@ -260,31 +259,31 @@ fn status(raft: &Raft, node: &Node<'_, Server>) -> Option<Status> {
         waits_to_read: me.waits_to_read(),
         waits_for_leader: me.has_open_follower_read(),
         answered_follower: match &me.role {
-            Role::Leader { read: Some(read), .. } if read.is_answered => read.follower,
+            Status::Leader { read: Some(read), .. } if read.is_answered => read.follower,
             _ => None,
         },
     })
 }
 
 /// The servers that are up, if they are a majority of the configuration of each of them that is not a learner.
-fn majority(raft: &Raft, servers: &[Option<Status>]) -> Option<Vec<Status>> {
-    let up: Vec<Status> = servers.iter().flatten().copied().collect();
+fn majority(raft: &Raft, servers: &[Option<Summary>]) -> Option<Vec<Summary>> {
+    let up: Vec<Summary> = servers.iter().flatten().copied().collect();
     let ids = up.iter().map(|me| me.id).fold(Members::default(), Members::with);
-    let is_learner = |me: &Status| raft.params.learners && !me.leads && !me.config.contains(me.id);
+    let is_learner = |me: &Summary| raft.params.learners && !me.leads && !me.config.contains(me.id);
     let can_decide = up.iter().all(|me| is_learner(me) || me.config.has_majority(ids));
     (!up.is_empty() && can_decide).then_some(up)
 }
 
-fn uncommitted(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+fn uncommitted(raft: &Raft, servers: &[Option<Summary>]) -> Option<Evidence> {
     let (leader, (len, commit)) = majority(raft, servers)?.iter().find_map(|me| Some((me.id, me.backlog?)))?;
     Some(Evidence::new(format!(
         "{leader:?} has {len} entries, of which only {commit} are ever committed, with a majority up"
     )))
 }
 
-fn unanswered(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+fn unanswered(raft: &Raft, servers: &[Option<Summary>]) -> Option<Evidence> {
     let up = majority(raft, servers)?;
-    let waits_for = |leader: &Status, follower: Id| {
+    let waits_for = |leader: &Summary, follower: Id| {
         let gets_log = raft.params.learners || leader.config.contains(follower);
         gets_log && up.iter().any(|me| me.id == follower && me.term == leader.term && me.waits_for_leader)
     };
@@ -295,7 +294,7 @@ fn unanswered(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
     Some(Evidence::new(format!("{server:?} has taken a read and never answers it, with a majority up")))
 }
 
-fn leaderless(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+fn leaderless(raft: &Raft, servers: &[Option<Summary>]) -> Option<Evidence> {
     let up = majority(raft, servers)?;
     let is_led = up.iter().any(|me| me.leads);
     let is_over = up.iter().any(|me| me.term >= raft.params.terms);
@@ -347,8 +346,8 @@ fn has_stepped_down(_: &Raft, stepped_down: &bool) -> Option<Evidence> {
     stepped_down.then(|| Evidence::new("a leader that was removed has stepped down"))
 }
 
-fn leads(_: &Raft, node: &Node<'_, Server>) -> Option<(Term, Id)> {
-    Some((node.state?.leads()?, node.id))
+fn leads(_: &Raft, node: &Node<'_, Member>) -> Option<(Term, Id)> {
+    Some((node.state.map(State::server)?.leads()?, node.id))
 }
 
 fn two_lead(_: &Raft, leaders: &[Option<(Term, Id)>]) -> Option<Evidence> {
@@ -358,9 +357,9 @@ fn two_lead(_: &Raft, leaders: &[Option<(Term, Id)>]) -> Option<Evidence> {
     Some(Evidence::new(format!("{one:?} leads in term {term}, and {other:?} in term {other_term}")))
 }
 
-fn answers(_: &Raft, node: &Node<'_, Server>) -> Option<(Id, usize)> {
-    match node.state?.role {
-        Role::Leader { read: Some(Read { is_answered: true, index, .. }), .. } => Some((node.id, index)),
+fn answers(_: &Raft, node: &Node<'_, Member>) -> Option<(Id, usize)> {
+    match node.state.map(State::server)?.role {
+        Status::Leader { read: Some(Read { is_answered: true, index, .. }), .. } => Some((node.id, index)),
         _ => None,
     }
 }

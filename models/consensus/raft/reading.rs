@@ -2,122 +2,120 @@
 //!
 //! The leader takes steps 1 to 3 of the thesis for every read. Steps 4 and 5 belong to the server that took the read.
 
-use quorate::{Id, Out};
+use quorate::Id;
 
-use super::Deviation;
 use super::log::Term;
 use super::message::Msg;
-use super::server::{Server, insert_sorted};
-use super::state::{FollowerRead, Read, Role, ServerState};
+use super::server::insert_sorted;
+use super::state::{FollowerRead, Read, Server, Status};
+use super::{Cx, Deviation};
 
 impl Server {
     /// Whether the leader may accept the one read of its term. It knows the commit index only after it has committed an
     /// entry of its term.
-    pub(super) fn may_read(&self, me: &ServerState) -> bool {
-        let has_room = self.params.reads_in(me.durable.term) && matches!(me.role, Role::Leader { read: None, .. });
-        has_room && self.client_is_free(me) && (self.has_committed(me) || self.breaks(Deviation::ReadBeforeCommit))
+    pub(super) fn may_read(&self, cx: &Cx) -> bool {
+        let has_room = cx.params.reads_in(self.durable.term) && matches!(self.role, Status::Leader { read: None, .. });
+        has_room && self.client_is_free(cx) && (self.has_committed() || cx.has(Deviation::ReadBeforeCommit))
     }
 
     /// The leader accepts a read and records its commit index. Before it answers, a quorum must confirm that there is
     /// no later leader. The messages need no id, because a term has only one read. A lease replaces them.
-    pub(super) fn read_index(&self, me: &mut ServerState, follower: Option<Id>, out: &mut Out<Self>) {
-        let Role::Leader { read, .. } = &mut me.role else { return };
-        *read = Some(Read { index: me.commit, confirmed: vec![self.id], is_answered: false, follower });
-        if self.holds_lease(me) {
-            return self.answer_read(me, out);
+    pub(super) fn read_index(&mut self, follower: Option<Id>, cx: &mut Cx) {
+        let Status::Leader { read, .. } = &mut self.role else { return };
+        *read = Some(Read { index: self.commit, confirmed: vec![cx.id()], is_answered: false, follower });
+        if self.holds_lease(cx.id(), cx) {
+            return self.answer_read(cx);
         }
-        self.continue_read(me, out);
+        self.continue_read(cx);
     }
 
-    pub(super) fn request_confirmations(&self, me: &ServerState, out: &mut Out<Self>) {
-        self.broadcast(me, &Msg::Confirm { term: me.durable.term }, out);
+    pub(super) fn request_confirmations(&self, cx: &mut Cx) {
+        self.broadcast(Msg::Confirm { term: self.durable.term }, cx);
     }
 
     /// Asks the members to confirm a waiting read. A change of the configuration repeats this for the new members.
-    pub(super) fn continue_read(&self, me: &mut ServerState, out: &mut Out<Self>) {
-        if me.waits_to_read() {
-            self.request_confirmations(me, out);
-            self.maybe_answer_read(me, out);
+    pub(super) fn continue_read(&mut self, cx: &mut Cx) {
+        if self.waits_to_read() {
+            self.request_confirmations(cx);
+            self.maybe_answer_read(cx);
         }
     }
 
     /// A follower is asked whether it still follows.
-    pub(super) fn handle_confirm(&self, me: &ServerState, src: Id, term: Term, out: &mut Out<Self>) {
-        if term < me.durable.term {
-            return out.send(src, Msg::Behind { term: me.durable.term });
+    pub(super) fn handle_confirm(&self, term: Term, cx: &mut Cx) {
+        if term < self.durable.term {
+            return cx.reply(Msg::Behind { term: self.durable.term });
         }
-        if !self.breaks(Deviation::NoConfirm) {
-            out.send(src, Msg::Confirmed { term });
+        if !cx.has(Deviation::NoConfirm) {
+            cx.reply(Msg::Confirmed { term });
         }
     }
 
     /// A follower still follows.
-    pub(super) fn handle_confirmed(&self, me: &mut ServerState, src: Id, term: Term, out: &mut Out<Self>) {
-        if let Role::Leader { read: Some(read), .. } = &mut me.role
-            && term == me.durable.term
+    pub(super) fn handle_confirmed(&mut self, term: Term, cx: &mut Cx) {
+        if let Status::Leader { read: Some(read), .. } = &mut self.role
+            && term == self.durable.term
             && !read.is_answered
         {
-            insert_sorted(&mut read.confirmed, src);
-            self.maybe_answer_read(me, out);
+            insert_sorted(&mut read.confirmed, cx.sender());
+            self.maybe_answer_read(cx);
         }
     }
 
-    fn maybe_answer_read(&self, me: &mut ServerState, out: &mut Out<Self>) {
-        let Role::Leader { read: Some(read), .. } = &me.role else { return };
-        if self.is_quorum(me, &read.confirmed) || self.breaks(Deviation::ReadLocally) {
-            self.answer_read(me, out);
+    fn maybe_answer_read(&mut self, cx: &mut Cx) {
+        let Status::Leader { read: Some(read), .. } = &self.role else { return };
+        if self.is_quorum(&read.confirmed, cx) || cx.has(Deviation::ReadLocally) {
+            self.answer_read(cx);
         }
     }
 
     /// The leader answers with what was committed when it took the read: its state machine has applied that much. A
     /// follower gets only the index.
-    fn answer_read(&self, me: &mut ServerState, out: &mut Out<Self>) {
-        let is_silent = self.breaks(Deviation::SingleVoterNoReply) && self.is_quorum(me, &[self.id]);
-        let Role::Leader { read: Some(read), .. } = &mut me.role else { return };
+    fn answer_read(&mut self, cx: &mut Cx) {
+        let is_silent = cx.has(Deviation::SingleVoterNoReply) && self.is_quorum(&[cx.id()], cx);
+        let Status::Leader { read: Some(read), .. } = &mut self.role else { return };
         read.is_answered = true;
         if let Some(follower) = read.follower
             && !is_silent
         {
-            out.send(follower, Msg::ReadIndex { term: me.durable.term, index: read.index });
+            cx.send(follower, Msg::ReadIndex { term: self.durable.term, index: read.index });
         }
     }
 
     /// Whether the follower may accept the one read of its term.
-    pub(super) fn may_read_as_follower(&self, me: &ServerState) -> bool {
-        let has_room = self.params.reads_in(me.durable.term) && me.follower_read.is_none();
-        self.params.is_reader(self.id) && has_room && me.leader.is_some()
+    pub(super) fn may_read_as_follower(&self, cx: &Cx) -> bool {
+        let has_room = cx.params.reads_in(self.durable.term) && self.follower_read.is_none();
+        cx.params.is_reader(cx.id()) && has_room && self.leader.is_some()
     }
 
     /// The leader accepts a follower's read like its own. It answers a repeated request with the same index.
-    pub(super) fn handle_read_index_request(&self, me: &mut ServerState, src: Id, term: Term, out: &mut Out<Self>) {
-        if term != me.durable.term {
+    pub(super) fn handle_read_index_request(&mut self, term: Term, cx: &mut Cx) {
+        if term != self.durable.term {
             return;
         }
-        match &me.role {
-            Role::Leader { read: Some(read), .. } if read.is_answered && read.follower == Some(src) => {
-                self.answer_read(me, out);
+        match &self.role {
+            Status::Leader { read: Some(read), .. } if read.is_answered && read.follower == Some(cx.sender()) => {
+                self.answer_read(cx);
             }
-            _ if self.may_read(me) => self.read_index(me, Some(src), out),
+            _ if self.may_read(cx) => self.read_index(Some(cx.sender()), cx),
             _ => {}
         }
     }
 
     /// The follower answers from its own state machine, once that has reached the read index.
-    pub(super) fn maybe_answer_follower_read(&self, me: &mut ServerState) {
-        if let Some(FollowerRead::Waiting(index)) = me.follower_read
-            && (me.commit >= index || self.breaks(Deviation::ReadBeforeCatchUp))
+    pub(super) fn maybe_answer_follower_read(&mut self, cx: &Cx) {
+        if let Some(FollowerRead::Waiting(index)) = self.follower_read
+            && (self.commit >= index || cx.has(Deviation::ReadBeforeCatchUp))
         {
-            me.follower_read = Some(FollowerRead::Closed);
+            self.follower_read = Some(FollowerRead::Closed);
         }
     }
-}
 
-impl ServerState {
     /// The follower accepts a read, and asks its leader for the index.
-    pub(super) fn read_as_follower(&mut self, out: &mut Out<Server>) {
+    pub(super) fn read_as_follower(&mut self, cx: &mut Cx) {
         let Some(leader) = self.leader else { return };
         self.follower_read = Some(FollowerRead::Asked(leader));
-        out.send(leader, Msg::RequestReadIndex { term: self.durable.term });
+        cx.send(leader, Msg::RequestReadIndex { term: self.durable.term });
     }
 
     /// The follower learns the index of its read.

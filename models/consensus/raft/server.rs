@@ -1,278 +1,260 @@
 //! A server: the rule for each event, and what ends every step.
 
-use std::borrow::Cow;
+use quorate::Id;
 
-use quorate::model::{Deviations, WriteAhead};
-use quorate::{Actor, Id, Out};
-use stateright::actor::model_timeout;
+use super::disk::LOG;
+use super::{
+    Cx, Deviation, Durable, Entry, FollowerRead, Log, Members, Membership, Msg, Raft, Role, Server, Status, Term, Timer,
+};
 
-use super::config::{Config, Members};
-use super::log::{Entry, Log, Term};
-use super::message::Msg;
-use super::state::{Durable, FollowerRead, Role, ServerState, Timer};
-use super::{Deviation, Membership, Params};
+impl Role for Server {
+    fn on_start(&mut self, cx: &mut Cx) {
+        match cx.saved() {
+            None => self.begin(cx),
+            Some(durable) => self.restart(durable, cx),
+        }
+        self.restart_silence(cx);
+        self.set_timers(cx);
+    }
 
-/// A server, with what it knows of the cluster.
-#[derive(Clone, Debug)]
-pub struct Server {
-    pub(super) id: Id,
-    pub(super) peers: Vec<Id>,
-    pub(super) params: Params,
-    pub(super) deviations: Deviations<Deviation>,
-    /// The initial configuration.
-    pub(super) first: Config,
-    /// Its state at the first start.
-    pub(super) initial: ServerState,
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let before = self.clone();
+        // Only heartbeats bypass the main thread. Other messages wait until it has appended its entry.
+        if self.is_dispatching && !msg.is_heartbeat() {
+            self.dispatch(cx);
+        }
+        self.step(msg, cx);
+        self.finish(&before, cx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+        let before = self.clone();
+        match timer {
+            Timer::Election => self.on_election_timeout(cx),
+            Timer::Request => self.propose(cx),
+            Timer::Compact => self.compact(cx),
+            Timer::Change(members) => self.propose_conf_change(members, cx),
+            Timer::LeaveJoint => self.leave_joint(cx),
+            Timer::Read => self.read_index(None, cx),
+            Timer::Resend => self.resend(cx),
+            Timer::Write => self.write_log(cx),
+            Timer::Silence => self.forget_leader(),
+            Timer::CheckQuorum => self.check_quorum(cx),
+            Timer::Lease => self.request_lease(cx),
+            Timer::FollowerRead => self.read_as_follower(cx),
+            Timer::Transfer(target) => self.begin_transfer(target),
+            Timer::AbortTransfer => self.abort_transfer(),
+            Timer::Dispatch => self.dispatch(cx),
+        }
+        self.finish(&before, cx);
+    }
+
+    fn on_tick(&mut self, _: &Raft) {
+        self.tick();
+    }
 }
 
 impl Server {
-    pub(super) fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
-
     /// Whether the server, if it leads, has committed an entry of its term: only then does it know what is committed.
-    pub(super) fn has_committed(&self, me: &ServerState) -> bool {
-        me.durable.log.at(me.commit).map(|place| place.term) == Some(me.durable.term)
+    pub(super) fn has_committed(&self) -> bool {
+        self.durable.log.at(self.commit).map(|place| place.term) == Some(self.durable.term)
     }
 
     /// Whether the leader's client may send a request: it waits for each answer first.
-    pub(super) fn client_is_free(&self, me: &ServerState) -> bool {
-        let log = &me.durable.log;
-        let is_open = |entry: &Entry| entry.term == me.durable.term && entry.config.is_none();
-        let writes = (me.commit + 1..=log.len()).filter_map(|index| log.get(index)).any(|entry| is_open(&entry));
-        !self.params.clients || !writes && !me.waits_to_read()
+    pub(super) fn client_is_free(&self, raft: &Raft) -> bool {
+        let log = &self.durable.log;
+        let is_open = |entry: &Entry| entry.term == self.durable.term && entry.config.is_none();
+        let writes = (self.commit + 1..=log.len()).filter_map(|index| log.get(index)).any(|entry| is_open(&entry));
+        !raft.params.clients || !writes && !self.waits_to_read()
     }
 
     /// Sends `msg` to all other members.
-    pub(super) fn broadcast(&self, me: &ServerState, msg: &Msg, out: &mut Out<Self>) {
-        let config = self.config(me);
-        self.peers.iter().filter(|peer| config.contains(**peer)).for_each(|peer| out.send(*peer, msg.clone()));
+    pub(super) fn broadcast(&self, msg: Msg, cx: &mut Cx) {
+        let config = self.config(cx);
+        cx.broadcast(cx.peers().into_iter().filter(|peer| config.contains(*peer)), msg);
     }
 
     /// Figure 2, rules for all servers: a server that sees a later term becomes a follower in it, without a vote.
-    pub(super) fn become_follower(&self, me: &mut ServerState, term: Term) {
-        if me.leads().is_some() && self.breaks(Deviation::LeaderRollback) {
-            me.durable.log.truncate(me.commit);
+    pub(super) fn become_follower(&mut self, term: Term, cx: &Cx) {
+        if self.leads().is_some() && cx.has(Deviation::LeaderRollback) {
+            self.durable.log.truncate(self.commit);
         }
-        me.enter_term(term);
+        self.enter_term(term);
         // A later term does not prove that the leader is gone, so its lease may still be valid.
-        me.hears_leader &= self.params.sticky;
-        me.role = Role::Follower;
+        self.hears_leader &= cx.params.sticky;
+        self.role = Status::Follower;
+    }
+
+    /// The first start: saves the state in which the run starts, and sends the messages that are in flight there.
+    fn begin(&self, cx: &mut Cx) {
+        Self::save(&self.durable, cx);
+        self.broadcast_append(cx);
+        if let Some((to, late)) = cx.params.start.in_flight(cx.id()) {
+            cx.send(to, late);
+        }
+    }
+
+    /// Section 5.5: a server restarts as a follower, with its term, vote, log and snapshot.
+    fn restart(&mut self, durable: &Durable, cx: &Cx) {
+        *self = Self {
+            durable: durable.clone(),
+            commit: durable.snapshot,
+            hears_leader: cx.waits_after_restart(),
+            config: cx.recovered_config(durable),
+            follower_read: cx.params.is_reader(cx.id()).then_some(FollowerRead::Closed),
+            ..Self::default()
+        };
     }
 
     /// Runs the rule for a message.
-    fn step(&self, me: &mut ServerState, src: Id, msg: Msg, out: &mut Out<Self>) {
-        if self.ignores(me, src, &msg) {
+    fn step(&mut self, msg: Msg, cx: &mut Cx) {
+        if self.ignores(&msg, cx) {
             return;
         }
         if let Some(term) = msg.term_of_sender()
-            && term > me.durable.term
+            && term > self.durable.term
         {
-            self.become_follower(me, term);
+            self.become_follower(term, cx);
         }
-        self.note_contact(me, src, &msg, out);
+        self.note_contact(&msg, cx);
         match msg {
-            Msg::RequestVote { term, end, .. } => self.handle_vote_request(me, src, term, end, out),
-            Msg::Vote { term } => self.handle_vote(me, src, term),
-            Msg::RequestPreVote { term, end } => self.handle_pre_vote_request(me, src, term, end, out),
-            Msg::PreVote { term } => self.handle_pre_vote(me, src, term, out),
+            Msg::RequestVote { term, end, .. } => self.handle_vote_request(term, end, cx),
+            Msg::Vote { term } => self.handle_vote(term, cx),
+            Msg::RequestPreVote { term, end } => self.handle_pre_vote_request(term, end, cx),
+            Msg::PreVote { term } => self.handle_pre_vote(term, cx),
             // Only its term matters, which was adopted above.
             Msg::Behind { .. } => {}
             Msg::Append { term, prev, entries, commit } => {
-                let appended = self.handle_append_entries(me, term, prev, &entries, commit);
-                out.send(src, appended);
+                let appended = self.handle_append_entries(term, prev, &entries, commit, cx);
+                cx.reply(appended);
             }
             Msg::InstallSnapshot { term, snapshot } => {
-                let installed = self.handle_snapshot(me, term, &snapshot);
-                out.send(src, installed);
+                let installed = self.handle_snapshot(term, &snapshot, cx);
+                cx.reply(installed);
             }
-            Msg::Appended { term, matched } => self.handle_append_accepted(me, src, term, matched),
-            Msg::NotAppended { term, hint } => self.handle_append_rejected(me, src, term, hint),
-            Msg::Confirm { term } => self.handle_confirm(me, src, term, out),
-            Msg::Confirmed { term } => self.handle_confirmed(me, src, term, out),
-            Msg::RequestLease { term, round } => me.handle_lease_request(src, term, round, out),
-            Msg::LeaseAck { term, round } => self.handle_lease_ack(me, src, term, round),
-            Msg::RequestReadIndex { term } => self.handle_read_index_request(me, src, term, out),
-            Msg::ReadIndex { term, index } => me.handle_read_index(term, index),
-            Msg::TimeoutNow { term } => self.handle_timeout_now(me, term, out),
+            Msg::Appended { term, matched } => self.handle_append_accepted(term, matched, cx),
+            Msg::NotAppended { term, hint } => self.handle_append_rejected(term, hint, cx),
+            Msg::Confirm { term } => self.handle_confirm(term, cx),
+            Msg::Confirmed { term } => self.handle_confirmed(term, cx),
+            Msg::RequestLease { term, round } => self.handle_lease_request(term, round, cx),
+            Msg::LeaseAck { term, round } => self.handle_lease_ack(term, round, cx),
+            Msg::RequestReadIndex { term } => self.handle_read_index_request(term, cx),
+            Msg::ReadIndex { term, index } => self.handle_read_index(term, index),
+            Msg::TimeoutNow { term } => self.handle_timeout_now(term, cx),
         }
     }
 
     /// Ends every step: continues what waited for it, saves, sends new entries, and updates the timers.
-    fn finish(&self, before: &ServerState, me: &mut ServerState, out: &mut Out<Self>) {
-        self.maybe_send_timeout_now(me, out);
-        self.maybe_answer_follower_read(me);
-        self.store_committed_config(me);
-        let on_disk = self.on_disk(me);
-        let was_on_disk = self.on_disk(before);
+    fn finish(&mut self, before: &Self, cx: &mut Cx) {
+        self.maybe_send_timeout_now(cx);
+        self.maybe_answer_follower_read(cx);
+        self.store_committed_config(cx);
+        let on_disk = self.on_disk(cx);
+        let was_on_disk = before.on_disk(cx);
         if on_disk != was_on_disk {
-            self.save(&on_disk, out);
+            Self::save(&on_disk, cx);
         }
-        self.replicate(before, me, out);
-        self.set_timers(me, out);
+        self.replicate(before, cx);
+        self.set_timers(cx);
     }
 
     /// The durable state that is on the disk. With `parallel_write` the end of a leader's log may be missing.
-    fn on_disk(&self, me: &ServerState) -> Durable {
-        let mut durable = me.durable.clone();
-        durable.log.truncate(self.written(me));
+    fn on_disk(&self, cx: &Cx) -> Durable {
+        let mut durable = self.durable.clone();
+        durable.log.truncate(self.written(cx));
         durable
     }
 
     /// Up to which index the server's log is on its disk.
-    pub(super) fn written(&self, me: &ServerState) -> usize {
-        match &me.role {
-            Role::Leader { matched, .. } if self.params.parallel_write => {
-                matched[usize::from(self.id)].max(me.durable.snapshot)
+    pub(super) fn written(&self, cx: &Cx) -> usize {
+        match &self.role {
+            Status::Leader { matched, .. } if cx.params.parallel_write => {
+                matched[usize::from(cx.id())].max(self.durable.snapshot)
             }
-            _ => me.durable.log.len(),
+            _ => self.durable.log.len(),
         }
     }
 
     /// The leader's disk has written all of its log (thesis, 10.2.1).
-    fn write_log(&self, me: &mut ServerState) {
-        me.role.has_written(self.id, me.durable.log.len());
-        self.maybe_commit(me);
+    fn write_log(&mut self, cx: &Cx) {
+        self.role.has_written(cx.id(), self.durable.log.len());
+        self.maybe_commit(cx);
     }
 
-    fn save(&self, durable: &Durable, out: &mut Out<Self>) {
+    /// Figure 2, "persistent state": saves it and syncs the log, before the messages of the step are sent.
+    fn save(durable: &Durable, cx: &mut Cx) {
         let mut saved = durable.clone();
-        if self.breaks(Deviation::VoteNotPersisted) {
+        if cx.has(Deviation::VoteNotPersisted) {
             saved.voted_for = None;
         }
-        if self.breaks(Deviation::TermNotPersisted) {
+        if cx.has(Deviation::TermNotPersisted) {
             (saved.term, saved.voted_for) = (0, None);
         }
-        if self.breaks(Deviation::LogNotPersisted) {
+        if cx.has(Deviation::LogNotPersisted) {
             (saved.log, saved.snapshot) = (Log::default(), 0);
         }
-        self.sync_before_sending(out);
-        out.save_before_sending(saved);
+        if !cx.has(Deviation::LogNotSynced) {
+            cx.sync_before_sending(LOG.name);
+        }
+        cx.save_before_sending(saved);
     }
 
     /// Section 5.1: a server repeats requests that were not answered.
-    fn resend(&self, me: &ServerState, out: &mut Out<Self>) {
-        if let Some(FollowerRead::Asked(leader)) = me.follower_read {
-            out.send(leader, Msg::RequestReadIndex { term: me.durable.term });
+    fn resend(&self, cx: &mut Cx) {
+        if let Some(FollowerRead::Asked(leader)) = self.follower_read {
+            cx.send(leader, Msg::RequestReadIndex { term: self.durable.term });
         }
-        match &me.role {
-            Role::Follower => {}
-            Role::PreCandidate { .. } => self.request_pre_votes(me, out),
-            Role::Candidate { .. } => self.request_votes(me, out),
-            Role::Leader { .. } => {
-                self.broadcast_append(me, out);
-                if me.waits_to_read() {
-                    self.request_confirmations(me, out);
+        match &self.role {
+            Status::Follower => {}
+            Status::PreCandidate { .. } => self.request_pre_votes(cx),
+            Status::Candidate { .. } => self.request_votes(cx),
+            Status::Leader { .. } => {
+                self.broadcast_append(cx);
+                if self.waits_to_read() {
+                    self.request_confirmations(cx);
                 }
             }
         }
     }
 
-    fn set_timers(&self, me: &ServerState, out: &mut Out<Self>) {
-        let election = match self.params.sticky {
-            true => self.may_campaign(me) && !me.hears_leader,
-            false => self.may_campaign(me) || me.hears_leader,
+    fn set_timers(&self, cx: &mut Cx) {
+        let election = match cx.params.sticky {
+            true => self.may_campaign(cx) && !self.hears_leader,
+            false => self.may_campaign(cx) || self.hears_leader,
         };
-        let has_requests = me.role != Role::Follower || matches!(me.follower_read, Some(FollowerRead::Asked(_)));
+        let has_requests = self.role != Status::Follower || matches!(self.follower_read, Some(FollowerRead::Asked(_)));
         let mut timers = vec![
             (Timer::Election, election),
-            (Timer::Request, self.may_propose(me)),
-            (Timer::Compact, self.may_compact(me)),
-            (Timer::Read, self.params.reads && self.may_read(me)),
-            (Timer::Resend, has_requests && self.params.resends),
-            (Timer::Write, self.written(me) < me.durable.log.len()),
-            (Timer::CheckQuorum, self.params.check_quorum && me.leads().is_some()),
-            (Timer::Lease, self.may_request_lease(me)),
-            (Timer::FollowerRead, self.may_read_as_follower(me)),
-            (Timer::Dispatch, me.is_dispatching),
+            (Timer::Request, self.may_propose(cx)),
+            (Timer::Compact, self.may_compact(cx)),
+            (Timer::Read, cx.params.reads && self.may_read(cx)),
+            (Timer::Resend, has_requests && cx.params.resends),
+            (Timer::Write, self.written(cx) < self.durable.log.len()),
+            (Timer::CheckQuorum, cx.params.check_quorum && self.leads().is_some()),
+            (Timer::Lease, self.may_request_lease(cx)),
+            (Timer::FollowerRead, self.may_read_as_follower(cx)),
+            (Timer::Dispatch, self.is_dispatching),
         ];
-        if self.params.transfer {
-            timers.extend(self.peers.iter().map(|peer| (Timer::Transfer(*peer), self.may_transfer(me, *peer))));
-            timers.push((Timer::AbortTransfer, me.is_transferring()));
+        if cx.params.transfer {
+            timers.extend(cx.peers().into_iter().map(|peer| (Timer::Transfer(peer), self.may_transfer(peer, cx))));
+            timers.push((Timer::AbortTransfer, self.is_transferring()));
         }
-        if !me.hears_leader {
-            out.cancel_timer(Timer::Silence);
+        if !self.hears_leader {
+            cx.cancel_timer(Timer::Silence);
         }
-        if self.params.membership != Membership::Fixed {
-            let changes = self.changes(me);
-            let all = Members::all(self.peers.len() + 1);
+        if cx.params.membership != Membership::Fixed {
+            let changes = self.changes(cx);
+            let all = Members::all(cx.params.servers);
             timers.extend(all.map(|members| (Timer::Change(members), changes.contains(&members))));
-            timers.push((Timer::LeaveJoint, self.may_leave_joint(me)));
+            timers.push((Timer::LeaveJoint, self.may_leave_joint(cx)));
         }
         for (timer, is_set) in timers {
             // The main thread does nothing else until it has appended an accepted entry.
-            match is_set && (timer == Timer::Dispatch || !me.is_dispatching) {
-                true => out.set_timer(timer, model_timeout()),
-                false => out.cancel_timer(timer),
+            match is_set && (timer == Timer::Dispatch || !self.is_dispatching) {
+                true => cx.set_timer(timer),
+                false => cx.cancel_timer(timer),
             }
         }
-    }
-}
-
-impl Actor for Server {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = ServerState;
-    type Storage = Durable;
-    type Random = ();
-
-    /// A server restarts as a follower, with its term, vote, log and snapshot (section 5.5).
-    fn on_start(&self, _: Id, storage: &Option<Durable>, out: &mut Out<Self>) -> ServerState {
-        let Some(durable) = storage else {
-            self.save(&self.initial.durable, out);
-            self.broadcast_append(&self.initial, out);
-            if let Some((to, late)) = self.params.start.in_flight(self.id) {
-                out.send(to, late);
-            }
-            self.restart_silence(&self.initial, out);
-            self.set_timers(&self.initial, out);
-            return self.initial.clone();
-        };
-        let me = ServerState {
-            durable: durable.clone(),
-            commit: durable.snapshot,
-            hears_leader: self.waits_after_restart(),
-            config: self.recovered_config(durable),
-            follower_read: self.params.is_reader(self.id).then_some(FollowerRead::Closed),
-            ..ServerState::default()
-        };
-        self.restart_silence(&me, out);
-        self.set_timers(&me, out);
-        me
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, ServerState>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let mut me = ServerState::clone(state);
-        // Only heartbeats bypass the main thread. Other messages wait until it has appended its entry.
-        if me.is_dispatching && !msg.is_heartbeat() {
-            self.dispatch(&mut me);
-        }
-        self.step(&mut me, src, msg, out);
-        self.finish(state, &mut me, out);
-        *state = Cow::Owned(me);
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, ServerState>, timer: &Timer, out: &mut Out<Self>) {
-        let mut me = ServerState::clone(state);
-        match timer {
-            Timer::Election => self.on_election_timeout(&mut me, out),
-            Timer::Request => self.propose(&mut me),
-            Timer::Compact => self.compact(&mut me),
-            Timer::Change(members) => self.propose_conf_change(&mut me, *members, out),
-            Timer::LeaveJoint => self.leave_joint(&mut me, out),
-            Timer::Read => self.read_index(&mut me, None, out),
-            Timer::Resend => self.resend(&me, out),
-            Timer::Write => self.write_log(&mut me),
-            Timer::Silence => me.forget_leader(),
-            Timer::CheckQuorum => self.check_quorum(&mut me),
-            Timer::Lease => self.request_lease(&mut me, out),
-            Timer::FollowerRead => me.read_as_follower(out),
-            Timer::Transfer(target) => me.begin_transfer(*target),
-            Timer::AbortTransfer => me.abort_transfer(),
-            Timer::Dispatch => self.dispatch(&mut me),
-        }
-        self.finish(state, &mut me, out);
-        *state = Cow::Owned(me);
     }
 }
 

@@ -11,7 +11,7 @@ use super::config::{Config, Members};
 use super::ghost::Ghost;
 use super::log::{Entry, Log, Term};
 use super::message::Msg;
-use super::state::{Durable, Role, ServerState};
+use super::state::{Durable, Server, Status};
 use super::{Params, Start};
 
 /// `count` entries of one leader in one term.
@@ -26,8 +26,15 @@ fn change(members: usize) -> Entry {
 }
 
 impl Start {
+    /// The parameters that it needs, if `params` differ from them.
+    pub(super) fn unmet_size(self, params: &Params) -> Option<String> {
+        let (servers, members) = self.required_size()?;
+        let is_met = params.servers == servers && params.first() == Config::Simple(Members::first(members));
+        (!is_met).then(|| format!("`servers={servers}` and `members={members}`"))
+    }
+
     /// The numbers of servers and of initial members that it needs, if they are fixed.
-    pub(super) fn required_size(self) -> Option<(usize, usize)> {
+    fn required_size(self) -> Option<(usize, usize)> {
         match self {
             Self::Empty | Self::Leader | Self::Committed => None,
             Self::Figure8 | Self::Overwritten | Self::Removed | Self::Deposed | Self::Diverged | Self::Contested => {
@@ -76,27 +83,28 @@ impl Start {
     }
 
     /// The initial state of `server`.
-    pub(super) fn state(self, server: Id, params: &Params) -> ServerState {
+    pub(super) fn state(self, server: Id, params: &Params) -> Server {
         let (mut role, commit) = match (self, usize::from(server)) {
-            (Self::Leader | Self::Contested, 0) | (Self::Deposed, 1) => (Role::elected(params.servers, 0), 0),
-            (Self::Removed, 0) => (Role::leader(vec![3, 3, 1], vec![0, 2, 0]), 2),
-            (Self::Begun, 0) | (Self::Promoted, 1) => (Role::Follower, 1),
-            (Self::Begun, 1) => (Role::elected(params.servers, 1), 0),
+            (Self::Leader | Self::Contested, 0) | (Self::Deposed, 1) => (Status::elected(params.servers, 0), 0),
+            (Self::Removed, 0) => (Status::leader(vec![3, 3, 1], vec![0, 2, 0]), 2),
+            (Self::Begun, 0) | (Self::Promoted, 1) => (Status::Follower, 1),
+            (Self::Begun, 1) => (Status::elected(params.servers, 1), 0),
             (Self::Committed, 0) => {
                 let has_entry = |ix: usize| usize::from(ix > 0 && params.first().contains(Id::from(ix)));
                 let matched: Vec<usize> = (0..params.servers).map(has_entry).collect();
-                (Role::leader(matched.iter().map(|index| index + 1).collect(), matched), 1)
+                (Status::leader(matched.iter().map(|index| index + 1).collect(), matched), 1)
             }
-            (Self::Contested, 2) => (Role::Candidate { votes: vec![server], by_transfer: false }, 0),
-            _ => (Role::Follower, 0),
+            (Self::Contested, 2) => (Status::Candidate { votes: vec![server], by_transfer: false }, 0),
+            _ => (Status::Follower, 0),
         };
-        let is_led =
-            matches!(self, Self::Leader | Self::Committed) && role == Role::Follower && params.first().contains(server);
+        let is_led = matches!(self, Self::Leader | Self::Committed)
+            && role == Status::Follower
+            && params.first().contains(server);
         let durable = self.durable(server, params);
         if params.parallel_write {
             role.has_written(server, durable.log.len());
         }
-        let mut me = ServerState { durable, commit, role, ..ServerState::default() };
+        let mut me = Server { durable, commit, role, ..Server::default() };
         if is_led {
             me.hears_leader = params.pre_vote || params.sticky;
             me.leader = (params.sticky || params.is_reader(server)).then_some(Id::from(0));

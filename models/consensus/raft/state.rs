@@ -36,7 +36,7 @@ pub struct Durable {
 
 /// A server's memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Rename)]
-pub struct ServerState {
+pub struct Server {
     /// What survives a crash.
     pub durable: Durable,
     /// The greatest index that it knows to be committed; after a restart that of its snapshot.
@@ -46,7 +46,7 @@ pub struct ServerState {
     /// Whether it has heard from a leader since its last election timeout. Only with `pre_vote` or `sticky`.
     pub hears_leader: bool,
     /// What it is in its term.
-    pub role: Role,
+    pub role: Status,
     /// The leader of its term. Recorded only where `sticky` or `follower_reads` needs it.
     #[serde(skip_serializing_if = "is_default")]
     pub leader: Option<Id>,
@@ -63,7 +63,7 @@ pub struct ServerState {
 
 /// What a server is in its term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub enum Role {
+pub enum Status {
     /// It answers requests.
     #[default]
     Follower,
@@ -186,7 +186,7 @@ pub enum Timer {
 }
 
 /// Lists of servers stay sorted, and lists indexed by server are permuted.
-impl Rename for Role {
+impl Rename for Status {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         match self {
             Self::Follower => Self::Follower,
@@ -216,15 +216,15 @@ fn in_order(servers: &Vec<Id>, names: &Renaming<'_>) -> Vec<Id> {
     servers
 }
 
-impl ServerState {
+impl Server {
     /// The term in which it leads.
     pub fn leads(&self) -> Option<Term> {
-        matches!(self.role, Role::Leader { .. }).then_some(self.durable.term)
+        matches!(self.role, Status::Leader { .. }).then_some(self.durable.term)
     }
 
     /// Whether it leads and is transferring its leadership.
     pub fn is_transferring(&self) -> bool {
-        matches!(self.role, Role::Leader { transfer: Some(Transfer::CatchingUp(_) | Transfer::Sent(_)), .. })
+        matches!(self.role, Status::Leader { transfer: Some(Transfer::CatchingUp(_) | Transfer::Sent(_)), .. })
     }
 
     /// Whether it has taken a read as a follower and has not answered it.
@@ -242,11 +242,11 @@ impl ServerState {
 
     /// Whether it leads and has taken a read that it has not answered.
     pub fn waits_to_read(&self) -> bool {
-        matches!(&self.role, Role::Leader { read: Some(read), .. } if !read.is_answered)
+        matches!(&self.role, Status::Leader { read: Some(read), .. } if !read.is_answered)
     }
 }
 
-impl Role {
+impl Status {
     /// The role of a newly elected leader.
     pub(super) fn elected(servers: usize, log_len: usize) -> Self {
         Self::leader(vec![log_len + 1; servers], vec![0; servers])

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use quorate::model::{Deviations, Params as _, Protocol};
 use quorate::{Actor, Id, Out};
 use quorate_models::consensus::raft::{
-    Deviation, Members, Membership, Msg, Params, Raft, Role, Server, ServerState, Start, Timer,
+    Deviation, Member, Members, Membership, Msg, Params, Raft, Server, Start, State, Status, Timer,
 };
 use stateright::actor::Command;
 
@@ -16,13 +16,13 @@ fn defaults() -> Params {
 
 /// A server with its timers and the messages that it has sent.
 struct Node {
-    state: ServerState,
+    state: Server,
     timers: Vec<Timer>,
     sent: Vec<(Id, Msg)>,
 }
 
 impl Node {
-    fn apply(&mut self, state: ServerState, out: Out<Server>) {
+    fn apply(&mut self, State::Server(state): State, out: Out<Member>) {
         self.state = state;
         for command in out {
             match command {
@@ -47,9 +47,9 @@ impl Run {
         (params.terms, params.membership) = (8, Membership::Single);
         let raft = Raft::new(params.clone(), Deviations::none()).unwrap();
         let start = |id| {
-            let mut node = Node { state: ServerState::default(), timers: Vec::new(), sent: Vec::new() };
+            let mut node = Node { state: Server::default(), timers: Vec::new(), sent: Vec::new() };
             let mut out = Out::new();
-            node.apply(raft.server(id).on_start(id, &None, &mut out), out);
+            node.apply(Member::new(&raft).on_start(id, &None, &mut out), out);
             node
         };
         Self { nodes: (0..params.servers).map(Id::from).map(start).collect(), params, raft }
@@ -58,8 +58,8 @@ impl Run {
     fn fire(&mut self, server: usize, timer: Timer) -> &mut Self {
         let (id, node, mut out) = (Id::from(server), &mut self.nodes[server], Out::new());
         assert!(node.timers.contains(&timer), "server {server} has not set {timer:?}");
-        let mut state = Cow::Owned(node.state.clone());
-        self.raft.server(id).on_timeout(id, &mut state, &timer, &mut out);
+        let mut state = Cow::Owned(State::Server(node.state.clone()));
+        Member::new(&self.raft).on_timeout(id, &mut state, &timer, &mut out);
         node.apply(state.into_owned(), out);
         self
     }
@@ -68,8 +68,8 @@ impl Run {
     fn deliver(&mut self, from: usize, to: usize) -> &mut Self {
         let (id, mut out) = (Id::from(to), Out::new());
         let (_, msg) = self.nodes[from].sent.iter().rfind(|(receiver, _)| *receiver == id).unwrap().clone();
-        let mut state = Cow::Owned(self.nodes[to].state.clone());
-        self.raft.server(id).on_msg(id, &mut state, Id::from(from), msg, &mut out);
+        let mut state = Cow::Owned(State::Server(self.nodes[to].state.clone()));
+        Member::new(&self.raft).on_msg(id, &mut state, Id::from(from), msg, &mut out);
         self.nodes[to].apply(state.into_owned(), out);
         self
     }
@@ -86,7 +86,7 @@ impl Run {
 
     fn restart(&mut self, server: usize) -> &mut Self {
         let (id, node, mut out) = (Id::from(server), &mut self.nodes[server], Out::new());
-        node.apply(self.raft.server(id).on_start(id, &Some(node.state.durable.clone()), &mut out), out);
+        node.apply(Member::new(&self.raft).on_start(id, &Some(node.state.durable.clone()), &mut out), out);
         self
     }
 
@@ -97,7 +97,7 @@ impl Run {
             let [actual, wanted] = [node, expected].map(|node| {
                 let mut state = node.state.clone();
                 // A leader never reads its own next index.
-                if let Role::Leader { next, .. } = &mut state.role {
+                if let Status::Leader { next, .. } = &mut state.role {
                     next[ix] = 0;
                 }
                 state
