@@ -276,8 +276,8 @@ def counts_ticks(role: Any) -> bool:
 def _connect_stores(stores: list[Any]) -> None:
     """Each client has a pool of connections to each store.
 
-    Without a fault no connection closes, and no pool matters on a network without order. They are then left out, because
-    fewer searches support them.
+    Without a fault no connection closes, and no pool matters on a network without order. They are then left out,
+    because fewer searches support them.
     """
     clients = [node for node in context.nodes if not node._role._is_store]
     for store in stores:

@@ -289,8 +289,8 @@ class Agenda:
                 options = [[task.resumption()] if it is None else it.options(task) for task, it in new]
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
         now_repeated = repeated(self.loop.calls)
-        for key in sorted({*self.repeated} ^ {*now_repeated}, key=repr):
-            emit("set_timer" if key in now_repeated else "cancel_timer", {GIVE_UP: {"~call": encode(key)}})
+        for call in sorted({*self.repeated} ^ {*now_repeated}, key=repr):
+            emit("set_timer" if call in now_repeated else "cancel_timer", {GIVE_UP: {"~call": encode(call)}})
         emit_action_changes(self.node, self.enabled, enabled, self.acted)
         if settings.has_timeouts:
             for task in self.loop.ordered():

@@ -1,4 +1,4 @@
-"""What a lost connection to a store can do: late requests, sessions that linger, and the retries of the usual clients."""
+"""What a lost connection to a store can do: late requests, sessions that linger, and the retries of clients."""
 
 from support import StoreCase, long
 
@@ -191,7 +191,9 @@ class Retries(StoreCase):
                     await store.multi(watch, ("set", "n", await store.get("n") + 1))
                     break
             """
-        self.script('stores.Redis.one(data={"n": 0})', body, tail='@always\ndef once():\n    return store.get("n") <= 1')
+        self.script(
+            'stores.Redis.one(data={"n": 0})', body, tail='@always\ndef once():\n    return store.get("n") <= 1'
+        )
         self.quorate("check model.py", 0)
         self.quorate(LOSS, 1, "once is violated")
 

@@ -108,7 +108,11 @@ def page():
     parts += methods("stream", stream.body)
 
     subscription = classes("session")["Subscription"]
-    parts += ["## Subscription", f"{about(subscription)} It is a [stream](#stream).", *methods("stream", subscription.body)]
+    parts += [
+        "## Subscription",
+        f"{about(subscription)} It is a [stream](#stream).",
+        *methods("stream", subscription.body),
+    ]
     return HEAD + "".join(f"\n{part}\n" for part in parts)
 
 

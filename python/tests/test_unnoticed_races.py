@@ -45,7 +45,9 @@ class Sql(StoreCase):
 
     def condition(self, text):
         head = f"nothing = None\ndef holds(row):\n    a = row['a']\n    return {text}"
-        self.script('stores.Sql.one(rows={("t", 1): {"a": None, "b": None}})', 'await store.delete("t", 1, holds)', head)
+        self.script(
+            'stores.Sql.one(rows={("t", 1): {"a": None, "b": None}})', 'await store.delete("t", 1, holds)', head
+        )
 
     def test_a_condition_that_is_true_only_in_python_is_refused(self):
         for text in ('a != "w" or row["b"] != "w"', 'a == row["b"]', "a == nothing", 'a != "w" and row["b"] is None'):

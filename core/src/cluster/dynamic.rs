@@ -12,8 +12,9 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
-use crate::model::{Environment, 
-    Defaults, DeviationCard, Edition, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
+use crate::model::{
+    Defaults, DeviationCard, Edition, Environment, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions,
+    Time,
 };
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 

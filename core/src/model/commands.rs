@@ -1,6 +1,5 @@
 //! The types of an actor's commands, without the actor.
 
-
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;

@@ -27,6 +27,7 @@
 //! | `reduction` | reductions of the search |
 
 mod actor;
+mod commands;
 mod condition;
 pub(crate) mod countdown;
 mod deviation;
@@ -42,13 +43,13 @@ mod params;
 mod property;
 mod protocol;
 mod reduction;
-mod commands;
 mod roster;
 mod rules;
 mod symmetry;
 mod values;
 
 pub use actor::{Datum, Node, ProtocolActor};
+pub use commands::Commands;
 pub use countdown::{CountDown, Countdown, FOREVER_MS, is_node_paused};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
@@ -68,7 +69,6 @@ pub use protocol::{
     Retransmission, StepCondition, Symmetry, World,
 };
 pub use reduction::Reductions;
-pub use commands::Commands;
 pub use roster::{Member, Roster};
 pub use rules::Fields;
 pub use values::gather::Gather;

@@ -208,9 +208,11 @@ impl<T: Hosted> Host<T> {
         let waits = self.store.waits();
 
         let mut closed = Vec::new();
-        for (session, name) in Vec::from_iter(self.calls.in_phase(client, phase).map(|(it, name)| (it, name.cloned()))) {
+        for (session, name) in Vec::from_iter(self.calls.in_phase(client, phase).map(|(it, name)| (it, name.cloned())))
+        {
             // A session without a name has a command that waits, such as a blocking pop.
-            let is_noticeable = name.is_none_or(|name| with_late_requests.contains(&name)) || self.store.lingers(session);
+            let is_noticeable =
+                name.is_none_or(|name| with_late_requests.contains(&name)) || self.store.lingers(session);
             // A backend of PostgreSQL does not read its connection while it waits for a lock. An untimed check covers that,
             // because a session may linger for any time.
             let is_busy = request["is_timed"] == Term::Bool(true) && waits.iter().any(|(waiter, _)| *waiter == session);
@@ -299,13 +301,15 @@ impl<T: Hosted> Host<T> {
         });
 
         let state = [("stored", stored), ("live", tuple([live, self.calls.term()]))];
-        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain(lingers).chain([
-            ("events", list(self.store.events())),
-            ("replies", list(self.replies)),
-            ("choices", list(self.store.choices().into_iter().map(list))),
-            ("timers", list(self.timers)),
-            ("changes", self.store.changes_since(before).term()),
-            ("caveats", list(self.caveats.iter().map(|caveat| list(caveat.parts().map(Term::from))))),
-        ]))
+        Term::record(
+            state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain(lingers).chain([
+                ("events", list(self.store.events())),
+                ("replies", list(self.replies)),
+                ("choices", list(self.store.choices().into_iter().map(list))),
+                ("timers", list(self.timers)),
+                ("changes", self.store.changes_since(before).term()),
+                ("caveats", list(self.caveats.iter().map(|caveat| list(caveat.parts().map(Term::from))))),
+            ]),
+        )
     }
 }

@@ -98,7 +98,9 @@ class Loop:
         unawaited = {key: self.calls.open[key] for key in self.calls.open.keys() - awaited - self.calls.excess}
         detached = {key: it for key, it in unawaited.items() if type(it) is Call and it.is_detached}
         if detached:
-            entries = [(key, it.spawned_at, *(items_of(it.retries) if it.retries else ())) for key, it in detached.items()]
+            entries = [
+                (key, it.spawned_at, *(items_of(it.retries) if it.retries else ())) for key, it in detached.items()
+            ]
             state["detached"] = {"#set": sorted(map(encode, entries), key=repr)}
         abandoned = unawaited.keys() - detached.keys()
         for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):

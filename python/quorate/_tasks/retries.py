@@ -7,8 +7,8 @@
                <----------  returns 2
 
 So the future of such a call keeps its request, and the number of repeats that are left. A run has no more lost
-connections than faults, and further repeats could only be refused by a server that is down. So that number starts at the
-lower of the client's setting and the faults of the check.
+connections than faults, and further repeats could only be refused by a server that is down. So that number starts at
+the lower of the client's setting and the faults of the check.
 
 A partition outlasts any number of repeats. Where one is possible, a timer lets the client give up a repeated call.
 """

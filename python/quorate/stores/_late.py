@@ -7,14 +7,15 @@
                                     the COMMIT takes effect
 
 The cluster *strands* the requests of a connection that closes, and they arrive before its notice. One without a session
-is then lost. But the notice can overtake it, and it stays in flight as a *late* request, among those of the next connection.
+is then lost. But the notice can overtake it, and it stays in flight as a *late* request, among those of the next
+connection.
 
-The request of a session needs that session, so the store keeps it as a *leftover*. At the notice, the sessions that others
-can notice become a leftover too. From then on the store serves the client's next connection, and a choice ends each
-leftover: a request takes effect, or the sessions close. In timed mode that happens within one further delay.
+The request of a session needs that session, so the store keeps it as a *leftover*. At the notice, the sessions that
+others can notice become a leftover too. From then on the store serves the client's next connection, and a choice ends
+each leftover: a request takes effect, or the sessions close. In timed mode that happens within one further delay.
 
-Like a loop that abandons its calls, a client can leave one request more than `timing(late=)`, and the sessions of as many
-connections.
+Like a loop that abandons its calls, a client can leave one request more than `timing(late=)`, and the sessions of as
+many connections.
 """
 
 from __future__ import annotations
@@ -91,7 +92,9 @@ def lose_connection(store: Any) -> None:
     requests = [it for it in _of(store.sender) if it.stage == _BEFORE_NOTICE]
     _replace(requests, [])
 
-    sessions = tuple([decode(fields["session"]) for it in requests if it.request for fields in it.request.json.values()])
+    sessions = tuple(
+        [decode(fields["session"]) for it in requests if it.request for fields in it.request.json.values()]
+    )
     lingering = {"lingers_as": number, "with_late_requests": encode(sessions)}
     if store._close_connection(lingering if requests or store._may_linger() else {}):
         _add(store, [it._replace(connection=number) for it in requests])

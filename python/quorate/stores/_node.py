@@ -38,7 +38,11 @@ if TYPE_CHECKING:
     Class = TypeVar("Class", bound=type)
     Form = TypeVar("Form", bound=Callable[..., Any])
 
-_OF_LOST_REQUESTS = {"lose_request": "{} on the closed connection", "execute_late": "late {}", "keep_request": "{} is delayed"}
+_OF_LOST_REQUESTS = {
+    "lose_request": "{} on the closed connection",
+    "execute_late": "late {}",
+    "keep_request": "{} is delayed",
+}
 """The labels, by handler."""
 _ANSWERS_MAX = 50_000
 _REMEMBERED_CHARS_MAX = 10_000

@@ -100,7 +100,7 @@ async def open_stream(store: Any, request: Any, its_form: Callable[..., Any], ki
 
 
 class Subscription(Stream[Event]):
-    """The messages of a channel of Redis. As in redis-py, it subscribes again after a lost connection, without an error."""
+    """The messages of a channel of Redis. As in redis-py, it silently subscribes again after a lost connection."""
 
     def __init__(self, session: Session, its_form: str, request: Any) -> None:
         super().__init__(session, its_form)
@@ -113,7 +113,7 @@ class Subscription(Stream[Event]):
 
     @local
     async def confirmed(self) -> None:
-        """Waits until the server has the subscription, as reading the message of the type "subscribe" does in redis-py."""
+        """Waits until the server has the subscription, like reading the message "subscribe" in redis-py."""
         if self.confirmation is None:
             return
         try:

@@ -10,8 +10,8 @@ from .._context import PROPERTY, context, refuse, suggestion
 from .._environment import settings
 from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
-from .._tasks import CancelledError
 from .._order import items_of
+from .._tasks import CancelledError
 from .._tasks.waits import current_loop, running
 from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote

@@ -47,7 +47,7 @@ class Relay:
         self.cut()
 
     def lose_answer(self, text: bytes) -> Break:
-        """The server executes the next request with this text. Then the client's connection closes, without an answer."""
+        """The server executes the next request with this text. The client's connection closes without an answer."""
         self._next = lost = Break(text)
         lost.is_released.set()
         return lost

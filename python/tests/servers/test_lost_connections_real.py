@@ -36,7 +36,7 @@ class Oracle(StoreCase):
         return stack.enter_context(Relay(port)), port
 
     def assert_allowed(self, seen, store, body):
-        """`body` is the same client in the model, and assigns `seen`. One loss can give the real value, and only a loss."""
+        """`body` is the same client in the model, and assigns `seen`. Only a loss gives the real value."""
         head = "async def error(call):\n    try:\n        await call\n    except Exception as it:\n        return it"
         tail = f"@sometimes\ndef is_seen():\n    return client.seen == {seen!r}"
         self.script(store, f"{body}\n            self.seen = seen", head, tail)

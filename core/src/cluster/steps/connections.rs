@@ -99,7 +99,8 @@ impl<'a> Connections<'a> {
     pub(super) fn overtaking_notices(&self, node: usize, inbox: &[u32]) -> impl Iterator<Item = usize> {
         let outline = self.graphs.behaviour().outline();
         let servers = outline.servers.iter().filter(move |(_, client)| *client == node).map(|(server, _)| *server);
-        let clients = outline.stranding.iter().filter(move |(server, ..)| *server == node).map(|(_, client, _)| *client);
+        let clients =
+            outline.stranding.iter().filter(move |(server, ..)| *server == node).map(|(_, client, _)| *client);
 
         servers.chain(clients).filter_map(move |peer| {
             let notice = self.graphs.channels().notice(node, peer)?;
@@ -185,7 +186,8 @@ impl<'a> Connections<'a> {
             if channels.are_connected(node, sender) {
                 // The lost request may be stranded too, so it is taken from the word before the step.
                 if channels.stranded_max(node, sender) > 0 {
-                    nodes[node] = self.words.word(node, self.words.state_number(node, nodes[node]), self.inbox(node, word));
+                    nodes[node] =
+                        self.words.word(node, self.words.state_number(node, nodes[node]), self.inbox(node, word));
                 }
                 self.reset(node, sender, nodes);
             }
