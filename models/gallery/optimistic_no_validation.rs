@@ -282,8 +282,6 @@ fn version(reply: Reply) -> Option<Option<u32>> {
     }
 }
 
-/// What the roles have in common.
-
 impl Role for Store {
     fn on_start(&mut self, cx: &mut Cx) {
         *self = cx.protocol().redis.on_start(cx.saved(), cx.out());

@@ -32,8 +32,8 @@ impl Service {
     }
 
     /// Executes a command, and replies.
-    pub(crate) fn on_msg(self, tree: &mut Tree, msg: Msg, out: &mut Output) {
-        let Msg::Request(request) = msg else { return };
+    pub(crate) fn on_msg(self, tree: &mut Tree, msg: &Msg, out: &mut Output) {
+        let &Msg::Request(request) = msg else { return };
         let elected = self.rules.elected(tree, out);
         let after = self.rules.on_request(elected.as_ref().unwrap_or(tree), request, out);
         replicate(tree, after, out);

@@ -1,5 +1,7 @@
 //! The store of a plain model's states, with `==` and with fingerprints. Its oracle is a search with an ordered map.
 
+#![expect(clippy::disallowed_types, reason = "a fingerprint must not depend on the order of a hash map")]
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicUsize, Ordering};
