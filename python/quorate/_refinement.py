@@ -127,7 +127,7 @@ class _Mapped(Condition):
 
 
 class _Start(_Mapped):
-    def _call(self) -> str | None:
+    def call(self) -> str | None:
         start = self.mapped()
         first = self.abstract.first
         if names := start.differences(first):
@@ -136,14 +136,14 @@ class _Start(_Mapped):
 
 
 class _Moves(_Mapped):
-    def _call(self) -> str | None:
+    def call(self) -> str | None:
         now = self.mapped()
         names = now.differences(self.abstract.first)
         return f"{self.abstract.name} has {now.text(names)}" if names else None
 
 
 class _Step(_Mapped):
-    def _call(self) -> str | None:
+    def call(self) -> str | None:
         before = self.mapped("before")
         after = self.mapped()
         names = before.differences(after)

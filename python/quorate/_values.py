@@ -247,9 +247,9 @@ def encode(value: Any, seen: set[int] | None = None) -> Any:
 
 
 def _encode_items(items: Any, seen: set[int] | None) -> list[Any]:
-    """Most lists have only small numbers or strings, which need no call."""
+    """Most lists have only small numbers or strings, which need no call. A string with `#` may have a token."""
     for item in items:
-        if not (type(item) is int and -_SMALL < item < _SMALL or type(item) is str):
+        if not (type(item) is int and -_SMALL < item < _SMALL or type(item) is str and "#" not in item):
             return [encode(item, seen) for item in items]
     return list(items)
 

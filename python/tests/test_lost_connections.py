@@ -178,7 +178,7 @@ class Retries(StoreCase):
             with suppress(ConnectionError):
                 assert not await fails(store.put("k", 1, if_none_match=True), stores.PreconditionFailed), "412"
             """
-        self.script("stores.Bucket.one()", body)
+        self.script("stores.Bucket.one(conflicts=False)", body)
         self.quorate(f"{LOSS} --property ends", 1, "412")
         self.script("stores.Bucket.one(retries=0)", body)
         self.quorate(f"{LOSS} --property ends", 0)

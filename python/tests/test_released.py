@@ -78,10 +78,8 @@ class Released(Case):
         self.copy_release("0.6/deadlines")
         self.quorate("replay trace.json --load model.py", 0, "confirmed")
 
-        # This model adds the results of `set`, so it needs the step of the changelog.
-        take = 'await redis.set("lock", 1, nx=True, ex=2)'
-        self.write("model.py", (self.folder / "model.py").read_text().replace(take, f"bool({take})"))
-        self.quorate("check spec.toml", 0, "has the counts of quorate 0.6")
+        # Its verdict is corrected: the model does not expect the results and the errors of redis-py.
+        self.quorate("check spec.toml", 1, "locked 243 states at depth 7")
 
     def test_a_timed_checkpoint_of_redis_in_rust_from_release_0_6_starts_again(self):
         self.copy_release("0.6/deadlines")

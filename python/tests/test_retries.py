@@ -73,13 +73,16 @@ class Proofs(Case):
         violated_kinds: set[str] = set()
 
         for seed in sorted({*FIXED_SEEDS, *seeds(case_count(4, 40))}):
-            source = self.model(retriers(Random(seed), has_store=seed % 3 == 0)).read_text()
-            violated = [it for it in self.properties(ORACLE) if it["verdict"] == "violated"]
+            has_store = seed % 3 == 0
+            source = self.model(retriers(Random(seed), has_store=has_store)).read_text()
+            # Another fault gives a store connections, which the resend search lacks.
+            faults = " --loss 0 --crashes 0 --partitions 0" * has_store
+            violated = [it for it in self.properties(ORACLE + faults) if it["verdict"] == "violated"]
             violated_kinds.update(it["kind"] for it in violated)
 
             for options in SEARCHES:
                 with self.subTest(seed=seed, options=options):
-                    held = [it for it in self.properties(options) if it["verdict"] == "holds"]
+                    held = [it for it in self.properties(options + faults) if it["verdict"] == "holds"]
                     proved = [it for it in held if it.get("search") == "resend"]
                     proved_kinds.update(it["kind"] for it in proved)
 

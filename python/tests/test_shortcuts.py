@@ -222,8 +222,10 @@ etcd = Server.one()"""
         self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "looks like a read", edits=edits)
 
     def test_a_repeated_write_needs_the_bound_only_if_each_copy_makes_a_revision(self) -> None:
-        command = "poller.py -p followers=1 --timeouts unlimited"
-        self.check(command, UNDECIDED, "abandoned ones", edits={self.READ: 'etcd.put("k", 1)', self.WRITE: "pass"})
+        puts = self.on("etcd = stores.Etcd.one()", 'etcd.put("k", 1)')
+        self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "abandoned ones", edits=puts)
+
+        command = "poller.py -p followers=1 --timeouts unlimited --property handlers-behave --deny bound-reached"
         self.check(command, HOLDS, edits={self.READ: 'etcd.put_if_not_exists("k", 1)', "bool(": "None is not ("})
 
 

@@ -47,7 +47,10 @@ class Client(Node):
     saw = "held"
 
     async def run(self):
-        self.saw = await redis.get("lock")
+        try:
+            self.saw = await redis.get("lock")
+        except ConnectionError:
+            pass
 
 redis = stores.Redis.one(data={"hint": 1, "lock": "held"}, ttl={"hint": 1000, "lock": 1000}, durability="always")
 client = Client.one()
@@ -71,7 +74,7 @@ class Taker(Node):
     async def run(self):
         await redis.blpop("jobs")
 
-redis = stores.Redis.one()
+redis = stores.Redis.one(socket_timeout=None)
 poller, taker = Poller.one(), Taker.one()
 
 @KIND

@@ -23,8 +23,10 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-    from .calls import Asking, Calls, Key
-
+    # The module `calls` has these classes, and imports this one.
+    Asking = Any
+    Calls = Any
+    Key = tuple[Any, ...]
     Json = dict[str, Any]
     Retry = tuple[Key, Opaque, int]
     """A call, its request, and how often it was repeated."""
