@@ -18,7 +18,7 @@ from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
-from ._tasks.retries import GIVE_UP, repeated
+from ._tasks.retries import GIVE_UP, REPEAT, on_timer, timers, update_timers
 from ._tasks.sessions import rename_apart
 from ._tasks.task import key_of
 from ._tasks.unawaited import loop_after_unawaited
@@ -163,10 +163,9 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         loop.on_answer(node.sender, fields)
     elif tag == HANG_UP:
         on_hang_up(node, fields)
-    elif tag == GIVE_UP:
+    elif tag in (GIVE_UP, REPEAT):
         loop.touch()
-        if (key := decode(fields["~call"])) in loop.calls.open:
-            loop.calls.give_up(key)
+        on_timer(loop.calls, tag, decode(fields["~call"]))
     elif tag == RETURN and "end" in fields:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
         if is_stored:
@@ -276,7 +275,7 @@ class Agenda:
         self.acted: str | None = None
         """The action that this step runs."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
-        self.repeated = repeated(loop.calls)
+        self.retry_timers = timers(loop.calls)
         self.enabled = {} if is_start else enabled_actions(node, loop)
         """The timers of actions that are set."""
 
@@ -288,10 +287,8 @@ class Agenda:
             if [(id(task), id(it)) for task, it in old] != [(id(task), id(it)) for task, it in new]:
                 options = [[task.resumption()] if it is None else it.options(task) for task, it in new]
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
-        now_repeated = repeated(self.loop.calls)
-        for call in sorted({*self.repeated} ^ {*now_repeated}, key=repr):
-            emit("set_timer" if call in now_repeated else "cancel_timer", {GIVE_UP: {"~call": encode(call)}})
         emit_action_changes(self.node, self.enabled, enabled, self.acted)
+        update_timers(self.retry_timers, self.loop.calls)
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)

@@ -162,6 +162,14 @@ class Retries(StoreCase):
         self.quorate(crash("redis"), 1, "it fails")
         self.quorate(PARTITION, 1, "it fails", "gives up its call to redis")
 
+    def test_with_a_clock_a_repeated_call_can_wait_for_the_restart(self):
+        body = 'with suppress(ConnectionError):\n    assert await store.get("k"), "it has expired"'
+        store = 'stores.Redis.one(data={"k": 1}, ttl={"k": 1000}, durability="always"%s)'
+        self.script(store % "", body, "timing(delay=0)")
+        self.quorate(crash("redis"), 1, "it has expired", "repeats its call to redis")
+        self.script(store % ", retries=0", body, "timing(delay=0)")
+        self.quorate(crash("redis"), 0)
+
     def test_duplicates_still_apply_beside_a_loss(self):
         self.counter(", retries=0")
         self.quorate(f"{LOSS} --duplicates 1", 1, "at-most is violated")

@@ -12,9 +12,10 @@ mod store_steps;
 mod surroundings;
 mod term;
 
-pub use batches::Batches;
 pub use description::Description;
-pub use protocol::{DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting};
+pub use protocol::{
+    Batches, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
+};
 pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;
 pub(crate) use term::name;

@@ -4,8 +4,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Batches, Description, Term};
+use super::{Description, Term};
 use crate::model::{Edition, NetworkKind, ParamValue};
+use crate::refusal::Breakdown;
 use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
@@ -246,6 +247,24 @@ pub trait Handlers: Send + Sync {
 
 /// The evidence of a condition, and the paths into the request that it has read. Without paths it may have read all.
 pub type Judgement = (Option<String>, Option<Vec<Term>>);
+
+/// Code that takes many calls at once. `src/external/README.md` defines the requests and their answers.
+pub trait Batches {
+    /// The answer to a request. `None` if the model has failed as a whole.
+    fn call(&self, request: &Term) -> Option<Term>;
+
+    /// Reads one effect of a handler.
+    fn effect(&self, effect: &Term) -> Option<Effect>;
+
+    /// Reads the probes that a handler has reached.
+    fn reached(&self, answer: &Term) -> Vec<u32>;
+
+    /// Reads the answer for one call of a condition.
+    fn judgement(&self, answer: &Term) -> Option<Judgement>;
+
+    /// The failure in the answer for one call, if it has one.
+    fn failure(&self, answer: &Term) -> Option<Breakdown>;
+}
 
 /// A node, and a message that is on its way to it or from it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

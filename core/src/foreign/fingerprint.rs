@@ -15,6 +15,8 @@
 //! The *fingerprint* is XXH3-128 of these bytes. That function is not cryptographic, and need not be: nobody chooses states
 //! to make them collide.
 
+#![expect(clippy::disallowed_types, reason = "a state may have a hash map, whose order a fingerprint ignores")]
+
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};

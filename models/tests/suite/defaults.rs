@@ -213,7 +213,7 @@ fn a_named_property_that_is_off_has_its_options_in_every_format() {
 }
 
 #[test]
-fn a_property_that_is_off_is_a_warning_if_a_spec_names_it_and_an_error_if_it_is_selected() {
+fn a_property_that_is_off_is_an_error_if_a_spec_names_it_or_it_is_selected() {
     let folder = Empty::new("named-and-off");
     let level = |expected: &str, options: &[&str]| {
         let expect =
@@ -229,7 +229,7 @@ fn a_property_that_is_off_is_a_warning_if_a_spec_names_it_and_an_error_if_it_is_
     };
     assert_eq!(
         [level("work-kept", &[]), level("agreement", &["--property", "work-kept"])],
-        [Some("warning"), Some("error")]
+        [Some("error"), Some("error")]
     );
     assert_eq!([level("agreement", &[]), level("'*'", &[])], [None, None]);
 }

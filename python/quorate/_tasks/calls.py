@@ -248,11 +248,10 @@ class Calls:
                 self._hang_up(key)
         asking.keys = asking.retries = ()
 
-    def give_up(self, key: Key) -> None:
-        """Fails one call, whose request may still arrive."""
-        asking = self.open[key]
+    def give_up(self, key: Key, is_in_flight: bool) -> None:
+        """Fails one call. If its request may still arrive, its tag stays in use."""
         self.close(key, None, lost_connection(key[0]))
-        if asking is not None:
+        if is_in_flight:
             self.open[key] = None
 
     def _hang_up(self, key: Key) -> None:

@@ -11,13 +11,15 @@ connections than faults, and further repeats could only be refused by a server t
 the lower of the client's setting and the faults of the check.
 
 A partition outlasts any number of repeats. Where one is possible, a timer lets the client give up a repeated call.
+In timed mode, one pause before the first repeat stands for all of the client's, so that a server can restart meanwhile.
 """
 
 from __future__ import annotations
 
+from .._context import emit
 from .._environment import settings
 from .._order import Set, items_of
-from .._values import Opaque
+from .._values import Opaque, encode
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,11 +30,11 @@ if TYPE_CHECKING:
     Calls = Any
     Key = tuple[Any, ...]
     Json = dict[str, Any]
-    Retry = tuple[Key, Opaque, int]
-    """A call, its request, and how often it was repeated."""
+    Retry = tuple[Key, Opaque, int, bool]
+    """A call, its request, how often its connection was lost, and whether the client pauses before it repeats it."""
 
-GIVE_UP = "give up"
-"""The timer at which a client ends a repeated call. No handler has such a name."""
+GIVE_UP, REPEAT = "give up", "repeat call"
+"""The timers at which a client ends a repeated call, or its pause. No handler has such a name."""
 
 
 def _repeats_max(store: Any) -> int:
@@ -45,11 +47,11 @@ def may_repeat(peer: Any, request: Json) -> bool:
     return bool(_repeats_max(peer)) and (fields.get("session") is None or fields.get("opens") == "again")
 
 
-def keep(asking: Asking, key: Key, request: Json, count: int = 0) -> None:
+def keep(asking: Asking, key: Key, request: Json, count: int = 0, pauses: bool = False) -> None:
     """Lets a future keep its request, if the client may repeat that."""
     if may_repeat(key[0], request):
         asking.retries = asking.retries or Set()
-        asking.retries.add((key, Opaque(request), count))
+        asking.retries.add((key, Opaque(request), count, pauses))
 
 
 def take(asking: Asking, key: Key) -> Retry | None:
@@ -62,22 +64,60 @@ def take(asking: Asking, key: Key) -> Retry | None:
 
 
 def repeat(calls: Calls, key: Key) -> bool:
-    """Sends a call again after its connection was lost. False if the client gives up instead."""
+    """Sends a call again after its connection was lost, or begins a pause. False if the client gives up instead."""
     asking = calls.open[key]
-    if asking is None or not (kept := take(asking, key)) or kept[2] >= _repeats_max(key[0]):
+    if asking is None or not (kept := take(asking, key)):
         return False
 
-    _, request, count = kept
-    keep(asking, key, request.json, count + 1)
-    calls.send(key, asking, request.json)
+    _, request, count, pauses = kept
+    if pauses:
+        keep(asking, key, request.json, count, pauses)
+    elif count >= _repeats_max(key[0]):
+        return False
+    else:
+        pauses = not count and settings.is_timed() and settings.may_crash_store()
+        keep(asking, key, request.json, count + 1, pauses)
+        if not pauses:
+            calls.send(key, asking, request.json)
     return True
 
 
-def repeated(calls: Calls) -> list[Key]:
-    """The calls that the client may give up at any moment."""
-    if not settings.has_partitions():
-        return []
-    return [key for key, asking in calls.open.items() if any(it[0] == key and it[2] for it in _kept(asking))]
+def on_timer(calls: Calls, name: str, key: Key) -> None:
+    asking = calls.open.get(key)
+    if asking is None or not (kept := take(asking, key)):
+        return
+
+    _, request, count, pauses = kept
+    if name == GIVE_UP:
+        calls.give_up(key, is_in_flight=not pauses)
+    else:
+        keep(asking, key, request.json, count)
+        calls.send(key, asking, request.json)
+
+
+def timers(calls: Calls) -> set[tuple[str, Key]]:
+    """The timers that must be set, each with its call."""
+    found = set()
+    for asking in calls.open.values() if settings.resets() else ():
+        for key, _, count, pauses in _kept(asking):
+            if pauses:
+                found.add((REPEAT, key))
+            if count and settings.has_partitions():
+                found.add((GIVE_UP, key))
+    return found
+
+
+def update_timers(before: set[tuple[str, Key]], calls: Calls) -> None:
+    after = timers(calls)
+    for name, key in sorted(before ^ after, key=repr):
+        timer = {name: {"~call": encode(key)}}
+        if (name, key) in before:
+            emit("cancel_timer", timer)
+        elif name == GIVE_UP:
+            emit("set_timer", timer)
+        else:
+            tick_ms = settings.tick_ms or 1
+            emit("set_timer", timer, 0, -(-key[0]._role._pauses_ms // tick_ms) * tick_ms)
 
 
 def _kept(asking: Asking | None) -> list[Retry]:

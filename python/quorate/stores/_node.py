@@ -229,6 +229,8 @@ class Store(Node):
     _first_commands: ClassVar[Any] = ()
     _retries: ClassVar[int] = 0
     """How often the usual client repeats a call whose connection is lost."""
+    _pauses_ms: ClassVar[int] = 3000
+    """The longest sum of its pauses between those attempts. boto3 waits up to 1 s, and then up to 2 s."""
     _durability: ClassVar[str] = "always"
     _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
     _has_budget: ClassVar[bool] = False

@@ -263,6 +263,7 @@ class Redis(Store):
     """
 
     _kind = "redis"
+    _pauses_ms = 6000
     _shown_as = {"stored": "data"}
     _method_refusal = None
     _expires_on_access = True

@@ -361,7 +361,7 @@ mod tests {
 
         for turn in 0..2 {
             let line = line(&board, 99, 70, turn, 0).unwrap();
-            assert!(line.contains("full search: 20 distinct") && line.contains("depth 3"), "{line}");
+            assert!(line.contains("searching: 20 distinct") && line.contains("depth 3"), "{line}");
         }
     }
 

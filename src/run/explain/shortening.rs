@@ -65,7 +65,7 @@ fn record_changed(
             continue;
         }
 
-        match run.trace(check, property_ix, limits) {
+        match run.trace(check, property_ix, &|| limits.is_cut()) {
             Ok(trace) => outcome.traces[property_ix] = trace,
             Err(_) => *run = found,
         }

@@ -21,7 +21,6 @@ use quorate_core::trace::{Trace, in_whole, until_stuck};
 
 use super::setup::Search;
 use crate::run::result::{CheckConclusion, CheckOutcome, Unsupported};
-use crate::run::trial::RunLimits;
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 
@@ -78,9 +77,10 @@ pub(in crate::run) fn replay(
         return Err(CheckConclusion::Unsupported(Box::new(unsupported)));
     }
 
+    let is_cut = || search.progress.interrupted() || search.deadline().is_some_and(|end| Instant::now() >= end);
     outcome.traces = Vec::from_iter(runs.iter().enumerate().map(|(property_ix, run)| {
         let name = &outcome.properties[property_ix].name;
-        run.trace(check, property_ix, RunLimits::within(search)).unwrap_or_else(|too_large| {
+        run.trace(check, property_ix, &is_cut).unwrap_or_else(|too_large| {
             search.progress.note(format!("the run for {} is not shown: {too_large}", visible(name)));
             None
         })
@@ -146,7 +146,7 @@ impl ReplayedRun {
         Arc::ptr_eq(&self.system, &other.system) && self.path == other.path
     }
 
-    /// The trace of the path, if there is one.
+    /// The trace of the path, if there is one. `is_cut` is whether a signal or the limit on time has ended the run.
     ///
     /// # Errors
     /// If it exceeds the limits. A check that expects a shape of the trace cannot do without it, and has none.
@@ -154,14 +154,15 @@ impl ReplayedRun {
         &self,
         check: &CheckRequest,
         property_ix: usize,
-        limits: RunLimits<'_>,
+        is_cut: &dyn Fn() -> bool,
     ) -> Result<Option<Trace>, TooLarge> {
         let Some(path) = &self.path else { return Ok(None) };
         let is_needed = check.shapes.contains_key(&self.system.properties()[property_ix].name);
 
         let started = Instant::now();
-        let is_late = || started.elapsed() > RECORDING_TIME && limits.is_cut();
-        let bytes_max = limits.memory_bytes.map_or(u64::MAX, |limit| TRACE_BYTES_MIN.max(limit / TRACE_MEMORY_DIVISOR));
+        let is_late = || started.elapsed() > RECORDING_TIME && is_cut();
+        let bytes_max =
+            check.limits.memory_bytes.map_or(u64::MAX, |limit| TRACE_BYTES_MIN.max(limit / TRACE_MEMORY_DIVISOR));
         let may_continue = |bytes: usize| is_needed || bytes as u64 <= bytes_max && !is_late();
 
         match Trace::within(&*self.system, path, &self.instance, property_ix, &may_continue) {

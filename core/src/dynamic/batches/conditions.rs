@@ -3,8 +3,9 @@
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::{Batches, Credit, item_at, items};
-use crate::dynamic::{Judgement, Term};
+use super::credit::Credit;
+use super::lists::{item_at, items};
+use crate::dynamic::{Batches, Judgement, Term};
 use crate::refusal::Breakdown;
 
 #[derive(Default)]

@@ -15,52 +15,21 @@
 //! | `conditions` | the results of one condition in those states |
 
 mod conditions;
+mod credit;
+mod lists;
 mod steps;
 
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
 use self::conditions::{ConditionAhead, fields_in};
+use self::lists::list;
 use self::steps::StepsAhead;
-use super::{Effect, Judgement, Outcome, Term};
+use super::{Batches, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
 
-/// The most calls in one batch.
-const BATCH_CALLS_MAX: usize = 1 << 10;
 /// Random walks find new states without end, so batches stop at this size.
 const STATES_MAX: usize = 1 << 20;
-
-/// Code that takes many calls at once. `src/external/README.md` defines the requests and their answers.
-pub trait Batches {
-    /// The answer to a request. `None` if the model has failed as a whole.
-    fn call(&self, request: &Term) -> Option<Term>;
-
-    /// Reads one effect of a handler.
-    fn effect(&self, effect: &Term) -> Option<Effect>;
-
-    /// Reads the probes that a handler has reached.
-    fn reached(&self, answer: &Term) -> Vec<u32>;
-
-    /// Reads the answer for one call of a condition.
-    fn judgement(&self, answer: &Term) -> Option<Judgement>;
-
-    /// The failure in the answer for one call, if it has one.
-    fn failure(&self, answer: &Term) -> Option<Breakdown>;
-}
-
-/// Keeps the calls that nobody has asked for in proportion to the others.
-#[derive(Default)]
-struct Credit {
-    asked: usize,
-    guessed: usize,
-}
-
-impl Credit {
-    /// How many calls the next batch may guess.
-    fn left(&self) -> usize {
-        (2 * self.asked).saturating_sub(self.guessed).min(BATCH_CALLS_MAX)
-    }
-}
 
 /// The results that were computed ahead, for all searches of an instance. No lock is held during a call.
 #[derive(Default)]
@@ -127,17 +96,4 @@ impl Lookahead {
         *is_stopped |= answer.and_then(|answer| condition.add_answer(code, batch, &answer)).is_none();
         condition.result(fields)
     }
-}
-
-fn list(items: impl IntoIterator<Item = Term>) -> Term {
-    Term::List(items.into_iter().collect())
-}
-
-fn items(list: &Term) -> Option<&[Term]> {
-    if let Term::List(items) = list { Some(items) } else { None }
-}
-
-/// The item of a table whose index is a number in an answer.
-fn item_at<'a, T>(table: &'a [T], index: &Term) -> Option<&'a T> {
-    if let Term::Int(index) = index { table.get(usize::try_from(*index).ok()?) } else { None }
 }

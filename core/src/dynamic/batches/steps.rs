@@ -9,8 +9,9 @@ use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
-use super::{Batches, Credit, item_at, items, list};
-use crate::dynamic::{Effect, Outcome, Term};
+use super::credit::Credit;
+use super::lists::{item_at, items, list};
+use crate::dynamic::{Batches, Effect, Outcome, Term};
 use crate::refusal::Breakdown;
 
 /// A timer that fires in a state.

@@ -3,9 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
-use rustc_hash::FxHashMap;
-
 use super::declaration::{DeclaredFairness, DesignModel};
 use super::properties::Finding;
 use super::system::DesignSystem;
@@ -25,15 +22,6 @@ const NAMED_CLASSES_MAX: usize = 6;
 
 /// The values of so many large states are kept.
 const ABRIDGED_STATES_MAX: usize = 1 << 10;
-
-/// What reports ask for again and again.
-#[derive(Default)]
-pub(super) struct ReportCache {
-    /// A state and its actions. Callers ask for them one by one, and each needs all steps of the state.
-    last_actions: Mutex<Option<(Word, Arc<[Value]>)>>,
-    /// By state, if its text is long.
-    abridged: Mutex<FxHashMap<Word, Value>>,
-}
 
 impl<M: DesignModel> DesignSystem<M> {
     /// The actions of the state with this number, in the order of its successors.

@@ -38,6 +38,7 @@ mod flaws;
 mod graph;
 mod machine;
 mod properties;
+mod report_cache;
 mod space;
 mod stage;
 mod step_log;

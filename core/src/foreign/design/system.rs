@@ -10,11 +10,11 @@ use std::borrow::Cow;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
-use super::explain::ReportCache;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
 use super::graph::Graph;
 use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
+use super::report_cache::ReportCache;
 use super::stage::Stage;
 use super::symmetry::SymmetryTest;
 use crate::foreign::states::{Keep, saved};

@@ -38,6 +38,7 @@ use smallvec::SmallVec;
 use self::index::Index;
 use self::records::Records;
 pub(super) use self::records::{INITIAL, Origin};
+pub(super) use self::window::Keep;
 use self::window::Window;
 use super::fingerprint::Encoder;
 use crate::refusal::Refusal;
@@ -50,16 +51,6 @@ const LOOKUPS_PER_REBUILD: usize = 16;
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
 const GROWTH_PER_REBUILD: usize = 2;
-
-/// For how long a state stays in memory, in ascending order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Keep {
-    /// While the cache has room for it.
-    Cached,
-    /// Until it is [released](States::release).
-    UntilExpanded,
-    Always,
-}
 
 /// Identifies states, and computes one again from its origin.
 pub(super) trait Derivation {

@@ -12,9 +12,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use smallvec::SmallVec;
 
-use super::Keep;
 use crate::store::Chunks;
 use crate::system::Word;
+
+/// For how long a state stays in memory, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::foreign) enum Keep {
+    /// While the cache has room for it.
+    Cached,
+    /// Until it is [released](super::States::release).
+    UntilExpanded,
+    Always,
+}
 
 const PAGE_STATES: usize = 64;
 /// A replay or a walk finds its last states among so many.

@@ -5,7 +5,8 @@
 
 use std::collections::VecDeque;
 
-use super::keys::{Data, Executed, Keys, Problem};
+use super::executed::{Executed, Problem};
+use super::keys::{Data, Keys};
 use super::wire::Reply;
 use crate::plain::plain;
 use crate::server::{Expiry, Word};

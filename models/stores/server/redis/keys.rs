@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use quorate::model::Refusal;
 use serde::Serialize;
 
+use super::executed::{Executed, Problem, count, error, number};
 use super::sorted::{self, Scores};
 use super::wire::Reply;
 use crate::deadlines::Deadlines;
@@ -17,33 +18,8 @@ const NO_CLOCK: &str = "`TTL`, `PTTL`, `GT` and `LT` need the time that a key ha
     check a model in timed mode, as \"Time\" in docs/stores.md describes (async code has none), \
     or set a missing time with `EXPIRE` and `NX`";
 
-/// Why a command has no normal reply.
-#[derive(Clone, Debug)]
-#[doc(hidden)]
-pub enum Problem {
-    /// Redis replies with this error.
-    Error(String),
-    /// The model cannot say what Redis does. This is the rest of the sentence "the model of Redis lacks".
-    Lacks(String),
-}
-
-#[doc(hidden)]
-pub type Executed<T = Reply> = Result<T, Problem>;
-
-pub(super) fn error<T>(message: &str) -> Executed<T> {
-    Err(Problem::Error(message.to_owned()))
-}
-
 fn wrong_type<T>() -> Executed<T> {
     error("WRONGTYPE Operation against a key holding the wrong kind of value")
-}
-
-pub(super) fn number(text: &Word) -> Executed<i64> {
-    text.number().map_or_else(|| error("ERR value is not an integer or out of range"), Ok)
-}
-
-pub(super) fn count(count: impl TryInto<i64>) -> Executed {
-    Ok(Reply::Number(count.try_into().unwrap_or(i64::MAX)))
 }
 
 fn text_or_nil(text: Option<Word>) -> Reply {

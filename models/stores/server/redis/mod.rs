@@ -23,6 +23,7 @@
 //! That needs a clock, which a timed check gives by [`CountDown`]. Without one they are refused for a key that expires.
 
 mod blocking;
+mod executed;
 mod keys;
 mod sorted;
 mod wire;
@@ -33,9 +34,9 @@ use quorate::__private::stores::{FOREVER_MS, is_node_paused};
 use quorate::model::{CountDown, Refusal, Rename, Renaming};
 
 use self::blocking::{Blocked, Pop, Waiter};
-pub(crate) use self::keys::{Data, Keys};
 #[doc(hidden)]
-pub use self::keys::{Executed, Problem};
+pub use self::executed::{Executed, Problem};
+pub(crate) use self::keys::{Data, Keys};
 pub(crate) use self::sorted::in_order;
 pub use self::wire::{Reply, Request};
 use super::{Effects, Expiry, Session, Store, Word};

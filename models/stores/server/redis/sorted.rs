@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, RangeBounds};
 
-use super::keys::{Executed, Problem, count, error, number};
+use super::executed::{Executed, Problem, count, error, number};
 use super::wire::Reply;
 use crate::server::Word;
 
