@@ -12,7 +12,7 @@ use crate::commit::decision::{Multicast, Outcome, Vote};
 /// The coordinator of one transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Coordinator {
-    /// It has crashed, and that is noticed.
+    /// It takes no part: it has crashed, and that is noticed. Also the placeholder before its first start.
     Buried,
     /// It takes part.
     #[serde(untagged)]
@@ -180,7 +180,7 @@ impl LiveCoordinator {
         cx.choose_for(NEXT, unsent.into_iter().map(Choice::SendTo));
     }
 
-    /// Logs the outcome, then sends it.
+    /// Logs the outcome, then sends it to all live participants except `knows`, which voted No and has aborted already.
     fn decide(&mut self, outcome: Outcome, knows: Option<Id>, cx: &mut Cx) {
         cx.save(Log::of(Phase::Decided(outcome)));
         let unsent =

@@ -2,9 +2,13 @@
 //!
 //! In two-phase commit, participants that have voted Yes block if the coordinator crashes. How can they decide alone?
 //!
+//! Without a crash, the three phases are CanCommit and the votes, PreCommit and its acknowledgements, and Commit. A
+//! participant that has voted Yes is *uncertain*. After PreCommit it is *committable*: it knows that all voted Yes.
+//!
 //! Both participants vote Yes. The coordinator sends PreCommit to one of them, and crashes. The first participant takes
-//! its place, and asks for states. One is committable, so it moves the other there too, and commits. Had both been
-//! uncertain, no node could have committed, and it would abort.
+//! its place as the *backup*, and asks for states. One participant is committable, so the backup makes the other
+//! committable too, and commits. Had both been uncertain, no node could have committed, and the backup would abort.
+//! These rules of a backup are the *termination protocol*. The *leader* is the coordinator, or the current backup.
 //!
 //! # Source
 //!
@@ -33,8 +37,8 @@
 //!
 //! With real synchrony a crash is detected when no message of the crashed node is in flight to *any* node. The notices
 //! guarantee less, so the protocol relies on this rule: a participant that has answered a backup ignores all earlier
-//! coordinators (`report`). With that rule the notices need not even be in FIFO order. \[BHG\] states the rule for state
-//! requests; here it applies to all messages.
+//! coordinators (`report` in `termination`). With that rule the notices need not even be in FIFO order. \[BHG\] states
+//! the rule for state requests; here it applies to all messages.
 //!
 //! With `detector = "time-out"`, in timed mode, crashes are noticed as in practice. A reply takes at most two delays,
 //! and the leader waits one tick longer than that, counted from the last reply. A participant allows the leader all
@@ -51,8 +55,8 @@
 //! - The work of the transaction: a participant chooses freely between Yes and No. Other transactions share nothing
 //!   with this one.
 //! - Recovery. A restarted node would ask the others for the outcome, as in two-phase commit, but no node waits for it.
-//!   So after a total failure no node decides. Nodes log that they are committable, but only `rejoin` reads that. \[BHG\]
-//!   does not log this state. Its recovery from a total failure is not checked here.
+//!   So after a total failure no node decides. Nodes log that they are committable, but only the deviation
+//!   `rejoin` acts on that. \[BHG\] does not log this state. Its recovery from a total failure is not checked here.
 //! - The election message of \[BHG\], UR-ELECTED. The order of backups is the same, but a backup learns of its turn from
 //!   the crash notices, or from a participant that has timed out. Either also reaches a backup that has decided.
 //! - A vote of the coordinator. It always votes Yes: its No would have the same effect as that of a participant.

@@ -14,7 +14,7 @@ const WORK: &str = "work";
 /// A participant of one transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Participant {
-    /// It has crashed, and that is noticed.
+    /// It takes no part: it has crashed, and that is noticed. Also the placeholder before its first start.
     Buried,
     /// It takes part.
     #[serde(untagged)]

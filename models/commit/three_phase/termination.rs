@@ -75,6 +75,9 @@ impl LiveParticipant {
     }
 
     /// Applies the termination rule once all live participants have answered.
+    ///
+    /// No answer is `Working`: a participant that has not voted aborts before it answers (`report`). PreCommit precedes
+    /// Commit because this backup may crash too, and the next one aborts if it finds only uncertain participants.
     fn conclude(&mut self, answers: &BTreeMap<Id, Phase>, cx: &mut Cx) {
         let all_uncertain = self.phase == Phase::Uncertain && answers.values().all(|phase| *phase == Phase::Uncertain);
         let outcome = answers.values().find_map(|phase| phase.outcome());

@@ -118,6 +118,7 @@ impl Coordinator {
     /// Logs the outcome, then sends it ([G78]; [BHG] 7.4, step 3).
     fn decide(&mut self, outcome: Outcome, cx: &mut Cx) {
         cx.cancel_timer(Timer::Votes);
+        // An empty set of options closes the choice of its own vote, if that is open.
         cx.choose_for(WORK, []);
         if !cx.has(Deviation::NoDecisionLog) {
             if outcome == Outcome::Commit && cx.params.fallible_commit {
@@ -174,6 +175,9 @@ impl Coordinator {
     /// Answers a participant that asks for the outcome: with the outcome, if there is one ([BHG] 7.4), and with abort
     /// once the coordinator has forgotten the transaction ([MLO86]). A participant that asks too early gets the answer
     /// `Undecided`, and asks again.
+    ///
+    /// Presuming abort is safe even after a commit. The coordinator forgets only when every participant has logged the
+    /// outcome, so a later query is an old message, and its sender ignores the answer.
     fn answer(&self, cx: &mut Cx) {
         match self {
             Self::Voting { .. } | Self::Committing if cx.params.tells_undecided => {

@@ -6,6 +6,10 @@
 //! which decides the transaction, and then sends Commit. If it crashes before that write, it aborts when it restarts.
 //! A participant that has voted Yes cannot know which of the two has happened, so it must wait and ask.
 //!
+//! **Why it works.** One write decides the transaction: the coordinator's `Commit` record, which needs a Yes from every
+//! participant. A participant that has voted Yes is *prepared*, or *uncertain*: it can still carry out either outcome,
+//! also after a crash, and it never decides alone. So it blocks while the coordinator is down.
+//!
 //! # Source
 //!
 //! J. Gray, *Notes on Data Base Operating Systems* (1978), on two-phase commit \[G78\]; P. Bernstein, V. Hadzilacos and
@@ -17,9 +21,9 @@
 //! # Modelled
 //!
 //! One transaction, its logs, every timeout, recovery of the coordinator and of participants, a bounded number of
-//! queries and resends, forgetting, and optionally cooperative termination (\[BHG\] 7.4). A multicast is *one send per
-//! step*, so that a crash may fall between two of its sends; the order is left open. With `multicast = "at-once"` it is
-//! one step.
+//! queries and resends, forgetting, and optionally cooperative termination (\[BHG\] 7.4), in which a prepared
+//! participant also asks its peers for the outcome. A multicast is *one send per step*, so that a crash may fall
+//! between two of its sends; the order is left open. With `multicast = "at-once"` it is one step.
 //!
 //! # Not modelled
 //!

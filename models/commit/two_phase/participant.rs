@@ -13,7 +13,7 @@ const WORK: &str = "work";
 /// The state of a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Participant {
-    /// It has not voted, and may still abort on its own. Invariant: its log says nothing.
+    /// It has not voted, and may still abort on its own. Invariant: its log is empty, or says `Begun`.
     Working,
     /// It has voted Yes and is uncertain. Invariant: its log says `Prepared`.
     Prepared {

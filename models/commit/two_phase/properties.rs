@@ -1,6 +1,9 @@
 //! The observer, and the properties specific to this protocol.
 //!
-//! Properties are numbered as in [BHG] 7.3.
+//! The observer records votes, decisions and reasons to abort in a ledger, which only the properties read.
+//!
+//! AC3 and AC5 are conditions of atomic commitment in [BHG] 7.3. AC3: a node commits only if all have voted Yes. AC5:
+//! all nodes eventually decide, once failures are repaired and no new ones occur.
 
 use quorate::Id;
 use quorate::model::{Assumption, Cause, Condition, Facts, Node, Property, Step, World};
@@ -122,7 +125,7 @@ fn decided(state: Option<&State>) -> Option<Outcome> {
     }
 }
 
-/// The properties: safety first, then the witnesses.
+/// The properties: safety first, then progress, then the witnesses, which are states that some run must reach.
 pub(super) fn properties() -> Vec<Property<TwoPhase>> {
     let reasons = "No node aborts unless a node voted No, timed out or lost its work, or the coordinator restarted \
                    or could not write its log";

@@ -22,7 +22,8 @@ impl Replica {
         cx.broadcast(cx.peers(), Msg::Commit(chosen, ballot));
     }
 
-    /// Handles a commit notice. The replica knows the chosen command only if it voted in that ballot.
+    /// Handles a commit notice. The replica knows the chosen command only if it voted in that ballot: the notice
+    /// carries no commands, and a vote in another ballot may be for a different one.
     pub(super) fn commit(&mut self, slot: Slot, ballot: Ballot, cx: &Cx) {
         let is_blind = cx.has(Deviation::CommitIndexBlind);
         let votes = self.durable.votes.clone();
@@ -53,6 +54,9 @@ impl Replica {
 
 impl MultiPaxos {
     /// The indices of the commands that change something: no no-op, no read, and no request that was executed before.
+    ///
+    /// A real replica detects repeated requests with a *client table*, which holds each client's last request. The
+    /// model searches the executed commands instead.
     pub(super) fn effects(&self, executed: &[Command]) -> impl Iterator<Item = usize> {
         let has_effect = |ix: &usize| match executed[*ix] {
             Command::NoOp | Command::Request(Request { reads: true, .. }) => false,

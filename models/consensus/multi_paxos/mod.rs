@@ -2,9 +2,14 @@
 //!
 //! How can replicas execute the same commands in the same order, with one round trip for each, although leaders crash?
 //!
-//! Replica 0 gets a quorum of promises for its ballot, once. It then proposes a request in slot 1 and another in slot 2,
-//! and crashes when only slot 2 has a second vote. Replica 1 prepares a higher ballot. The promises report the vote in
-//! slot 2, which may be chosen, so it proposes that request again. They report none in slot 1, so it proposes a no-op there.
+//! There are three replicas. Replica 0 gets a quorum of promises for its ballot, once. It then proposes a request in
+//! slot 1 and another in slot 2, and votes for both. Replica 2 votes only in slot 2, and replica 0 crashes. Replica 1
+//! prepares a higher ballot. The promises report the vote in slot 2, which may be chosen, so replica 1 proposes that
+//! request again. They report no vote in slot 1, so nothing is chosen there. Replica 1 fills this *hole* with a no-op,
+//! because slot 2 cannot be executed before slot 1.
+//!
+//! **Why it works.** Each slot is safe for the same reason as single-decree Paxos, whose module explains ballots,
+//! promises and *chosen*. Phase 1 does not depend on the command, so one Prepare serves all slots.
 //!
 //! **Source.** Leslie Lamport, [*Paxos Made Simple*] (2001), section 3; request handling follows Robbert van Renesse
 //! and Deniz Altinbuken, *Paxos Made Moderately Complex* (2015).
@@ -23,12 +28,12 @@
 //!
 //! - The moment between a write to the disk and the messages that depend on it. A crash in that moment looks like a
 //!   crash after which the messages get lost. The network may delay any message forever, so no run is missing.
-//! - Failure detection. A leader stays until it hears of a higher ballot, and any candidate may begin one at any
-//!   moment.
+//! - Failure detection. A leader stays until it hears of a higher ballot, and any candidate (a replica that the
+//!   parameter `candidates` allows to lead) may begin one at any moment.
 //! - Changes of the membership through the log, and a limit to the open slots (alpha), which matters only to those.
 //! - Reports from some slot on, instead of all slots: they only shorten phase 1.
-//! - Catching up. The leader announces once how much is chosen. A follower that lacks a chosen command waits: the next
-//!   leader asks for votes in all slots.
+//! - Catching up. The leader announces how much is chosen as votes arrive, but no timer resends that notice. A follower
+//!   that lacks a chosen command waits: the next leader asks for votes in all slots.
 //!
 //! Parameters bound the rounds and the slots; within these bounds the search is complete.
 //!

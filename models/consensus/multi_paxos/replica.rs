@@ -18,7 +18,7 @@ pub struct Proposer {
 }
 
 impl Replica {
-    /// The ballot in which it leads or prepares to lead, if it does.
+    /// The ballot in which it leads or prepares to lead. For a follower this is the ballot that it has promised.
     pub fn ballot(&self) -> Option<Ballot> {
         self.proposer.as_ref().map(|proposer| proposer.ballot).or(self.durable.promised)
     }
@@ -43,7 +43,8 @@ pub enum Status {
     Leading {
         /// The last reported slot. Later slots hold new requests.
         carried: Slot,
-        /// The voters in each slot that is not known to be chosen, the leader included.
+        /// The voters in each slot that it has proposed in this ballot, itself included once it has voted. Chosen slots
+        /// keep their entries.
         voters: BTreeMap<Slot, BTreeSet<Id>>,
     },
 }

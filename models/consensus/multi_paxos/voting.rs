@@ -85,7 +85,7 @@ impl Replica {
     }
 
     /// The leader assigns the next slot to a new request, and repeats the reply to an executed one. If it also carried
-    /// the request over from an earlier ballot, the client table detects the duplicate.
+    /// the request over from an earlier ballot, the request gets two slots, and `effects` skips the second.
     pub(super) fn request(&mut self, request: Request, cx: &mut Cx) {
         let (Status::Leading { carried, .. }, Some(ballot)) = (&self.role, self.ballot()) else { return };
         if request.reads && cx.has(Deviation::LocalRead) {

@@ -42,6 +42,9 @@ impl Acceptor {
     }
 
     /// Phase 2b (section 2.2): asked for a vote, an acceptor gives it unless it has promised a higher ballot.
+    ///
+    /// A vote also promises its ballot. Otherwise a late Accept of an earlier ballot could overwrite the vote, and the
+    /// acceptor would no longer report a value that may be chosen.
     fn phase_2b(&mut self, vote: Vote, cx: &mut Cx) {
         let mut floor = self.promised;
         if cx.has(Deviation::AcceptGtAcceptedOnly) {

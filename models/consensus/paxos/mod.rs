@@ -2,6 +2,9 @@
 //!
 //! How can nodes choose one value, so that the choice is final, although any of them may crash and messages may be lost?
 //!
+//! A *ballot* is one numbered attempt of a proposer to get a value chosen. A *quorum* is, by default, any majority of
+//! the acceptors.
+//!
 //! A proposer sends Prepare for its ballot to three acceptors. Two promise, and report no vote. So it sends Accept for its
 //! own value A. Two acceptors vote for A, which is now chosen. A second proposer prepares a higher ballot. One of any two
 //! promises reports the vote for A, so it proposes A as well, instead of its own value B.
@@ -28,7 +31,8 @@
 //! - The hint that a ballot is overtaken (2.5). It only saves work: here a proposer retries whenever its timer fires.
 //! - More promises than a quorum. Another quorum, which contains the latest vote, shows the proposer the same.
 //! - Clients. Each proposer has a value of its own, so that a disagreement shows. It keeps that value across a restart.
-//!   In the short fork it gets a new one, which a variant that skips phase 1 needs.
+//!   In the one-file version (`quorate fork --short paxos`) it gets a new value, which a variant that skips phase 1
+//!   needs.
 //! - Two proposers that outbid each other forever, and the distinguished proposer that prevents it (2.4). A parameter
 //!   bounds the ballots, so `terminates` only says that the last ballot, which no proposer outbids, chooses a value. The
 //!   protocol `paxos-duel` has the livelock and its cure.
@@ -223,6 +227,8 @@ quorate::protocol! {
 /// The stateright actor of each node.
 pub type Member = quorate::short::Member<Paxos>;
 
+/// Whether `message` can no longer have an effect on `node`, so that the search may drop it.
+///
 /// These messages are stale: a request below the acceptor's promise, or a repeated Prepare; a promise for a ballot
 /// that its proposer has left; a vote for a learner that has learned. All but the last stay stale after a crash.
 fn is_stale(node: &Node<'_, Member>, message: &Msg) -> bool {

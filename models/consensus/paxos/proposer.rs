@@ -66,7 +66,8 @@ impl Role for Proposer {
 impl Proposer {
     /// Phase 1a (section 2.2): a proposer selects a new ballot and asks the acceptors to promise it.
     ///
-    /// Section 2.5: it remembers in stable storage the highest number that it tried to use.
+    /// Section 2.5: it remembers in stable storage the highest number that it tried to use. Otherwise it could
+    /// use a ballot again after a restart, and propose a second value in it.
     fn phase_1a(&mut self, round: usize, cx: &mut Cx) {
         if !cx.has(Deviation::ProposerRestartSameBallot) {
             cx.save(Stored::Proposer { round });
@@ -102,7 +103,8 @@ impl Proposer {
         self.phase = Phase::Done;
     }
 
-    /// Section 2.1, P2c: the value that is safe to propose after a quorum of promises.
+    /// The value that is safe to propose after a quorum of promises: that of the vote in the highest ballot, or the
+    /// proposer's own if no vote is reported (section 2.1, condition P2c).
     fn value_to_propose(promises: &[Promise], cx: &Cx) -> Value {
         let reported = || promises.iter().filter_map(|promise| promise.vote);
         let binding = reported().max_by_key(|vote| vote.ballot);
@@ -134,7 +136,8 @@ impl Paxos {
         Ballot { round, proposer }
     }
 
-    /// Whether a ballot after that of `round` was assigned to proposer `id`.
+    /// Whether a ballot after that of `round` was assigned to proposer `id`. The proposers get the `ballots` in turn:
+    /// with 3 ballots and 2 proposers, proposer 0 has rounds 1 and 2, and proposer 1 has only round 1.
     fn has_ballot_after(&self, id: Id, round: usize) -> bool {
         round * self.params.proposers + usize::from(id) < self.params.ballots
     }

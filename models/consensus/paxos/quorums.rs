@@ -13,7 +13,7 @@ pub(crate) struct Quorums {
 }
 
 impl Quorums {
-    /// Any so many acceptors, or fewer with a deviation.
+    /// Any `phase1` acceptors are a quorum of phase 1, and any `phase2` of phase 2. A deviation lowers these sizes.
     pub(super) fn of_sizes(phase1: usize, phase2: usize, deviations: Deviations<Deviation>) -> Self {
         let fewer = |own| usize::from(deviations.has(Deviation::MinorityQuorum)) + usize::from(deviations.has(own));
         Self {

@@ -25,7 +25,7 @@ pub enum Phase {
         /// The servers that have refused.
         refused: Ids,
     },
-    /// Holds the lock until the lease expires on its clock.
+    /// Holds the lock until the validity time (the time to live minus the guard) ends on its clock.
     Holding,
     /// Has the lock as before, and waits for the servers' replies to its extension.
     Extending {
@@ -64,7 +64,7 @@ pub enum End {
     TooLate,
 }
 
-/// The state of a client. A crash loses all of it.
+/// The state of a client. A crash loses all of it except `round`, which is saved so that no token is used twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Client {
     /// The current phase.
@@ -312,7 +312,7 @@ impl Client {
     }
 
     /// Step 5: it has not got the lock, and releases the key on all servers, "even the instances it believed it was not
-    /// able to lock".
+    /// able to lock". A server may have set the key although its reply was lost or late.
     fn take_back(&mut self, granted: Ids, cx: &mut Cx) {
         if !cx.has(Deviation::ReleaseToConfirmedOnly) {
             return self.release(End::GaveUp, cx);
@@ -395,7 +395,8 @@ fn sorted(granted: Ids, refused: Ids, src: Id, reply: Reply) -> Option<(Ids, Ids
     }
 }
 
-/// The attempt distinguishes acquire, extend and release.
+/// Identifies the client's current request, so that it can ignore replies to earlier ones. Within a round, `attempt` is
+/// 1 for the acquire, 2 and up for the extensions, and 0 for the release.
 fn call(me: &Client) -> Call {
     let attempt = match me.phase {
         Phase::Releasing { .. } => 0,

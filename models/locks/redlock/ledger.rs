@@ -15,7 +15,8 @@ use crate::stores::redis::{RedisStore, Value};
 /// An event for the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
-    /// A client is engaged from now on: it asks for the lock in this round, or has it; or in no round.
+    /// A client becomes engaged, or stops being so if `round` is `None`. It is *engaged* while it asks for the lock or
+    /// has it, whatever its clock says.
     Engaged {
         /// The client.
         client: Id,
@@ -57,7 +58,7 @@ pub struct Ledger {
     pub outlasted: Option<Id>,
     /// The first owner whose key was lost in a restart while it was engaged.
     pub forgotten: Option<Id>,
-    /// The position of each engaged client in the order of holders.
+    /// The position of each client's latest turn in the order of holders, from 1.
     pub numbers: BTreeMap<Id, u32>,
     /// The order of holders and writes.
     pub grants: Grants,

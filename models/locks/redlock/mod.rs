@@ -2,9 +2,12 @@
 //!
 //! Can a lock survive the loss of a Redis server, without replication?
 //!
-//! A client sets the key with its token on three servers. Two accept it, so it holds the lock. A second client gets
-//! only the third, and deletes its key again. Any two majorities share a server, so the lock excludes as long as no
-//! server loses the key early.
+//! A client asks three servers to set the key, unless it exists, to a *token*: a value that is unique to this attempt.
+//! Two servers set it, so the client holds the lock. A second client gets only the third, and deletes its key again.
+//! Any two majorities share a server, so there is at most one holder as long as no server loses the key early.
+//!
+//! The code calls the servers *masters*, as the source does. A *round* is one attempt of a client, from its request to
+//! its release. The *resource* is what the lock protects: with `writes`, a holder writes to it.
 //!
 //! Source: redis.io, [*Distributed Locks with Redis*], "The Redlock Algorithm"; against it Kleppmann, "[How to do
 //! distributed locking]" (2016); for it Sanfilippo, "Is Redlock safe?" (2016).
@@ -26,7 +29,7 @@
 //!   is required.
 //! - In timed mode a client counts the time to live from its request, minus a guard for clock drift. That gives mutual
 //!   exclusion, but does not protect writes. A client that pauses after its last clock check writes too late, and
-//!   random tokens cannot serve for fencing.
+//!   random tokens cannot serve for fencing: they have no order by which the resource could refuse a former holder.
 //! - A holder may renew its keys. The lock is extended only if a majority renews them while it is still valid.
 //!   Otherwise another client may hold it already.
 //! - With `extend_or_set`, an extension also sets the key on servers that lack it. This restores the lock on a server
@@ -34,7 +37,7 @@
 //!
 //! A `durable` server keeps the deadline of a key over a restart, and the time passes while it is down.
 //!
-//! [*Distributed Locks with Redis*]: https://redis.io/docs/latest/develop/use/patterns/distributed-locks/
+//! [*Distributed Locks with Redis*]: https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
 //! [How to do distributed locking]: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
 
 mod client;
