@@ -140,14 +140,15 @@ _mutables: Cache[_Mutable] = Cache()
 """Many states have the same value in a field."""
 
 
-def _shared_value(encoded: Any) -> Any:
+def _shared_value(name: str, encoded: Any) -> Any:
     """The value of a field if it is immutable, and else a `_Mutable`."""
     if type(encoded) in SCALARS:
         return encoded
     if type(encoded) is dict and "#tuple" in encoded and is_immutable(value := decode(encoded)):
         return value
 
-    key = key_of(encoded)
+    # Equal dicts in two fields may have different orders.
+    key = key_of([name, encoded])
     return _mutables.get(key) or _mutables.add(key, _Mutable(encoded, decode(encoded)))
 
 
@@ -164,7 +165,7 @@ class Source:
         self.enabled: Enabled | None = None
 
         for name, encoded in state.items():
-            value = _shared_value(encoded)
+            value = _shared_value(name, encoded)
             if type(value) is _Mutable:
                 self.mutable[name], value = value, _MUTABLE
             self.values[name] = value
@@ -316,7 +317,7 @@ class PlainScene:
         if view is not subject or name not in self._fields:
             _not_plain()
         if value is _MUTABLE:
-            value = self._read[name] = _shared_value(self._fields[name])
+            value = self._read[name] = _shared_value(name, self._fields[name])
         if type(value) is _Mutable:
             return value.copy()
         return value

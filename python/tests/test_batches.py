@@ -181,6 +181,25 @@ class Batches(Case):
     def test_a_guard_that_changes_a_field_is_part_of_each_step(self):
         self.compare(model("self.log.clear()", guard="len(self.log) > 1 or self.log.append(0) is None"))
 
+    def test_equal_dicts_in_two_fields_can_have_different_orders(self):
+        self.model("""
+            class Machine(Node):
+                sent = {}
+                got = {}
+                is_same = True
+                @action(when=lambda self: not self.sent)
+                def fill(self):
+                    self.sent, self.got = {"a": 0, "b": 0}, {"b": 0, "a": 0}
+                @action(when=lambda self: bool(self.sent))
+                def compare(self):
+                    self.is_same = list(self.sent) == list(self.got)
+            machine = Machine.one()
+            @always
+            def same_order():
+                return machine.is_same
+            """)
+        self.quorate("check model.py", 2, "order")
+
     def test_a_failure_that_no_run_has_changes_nothing(self):
         # The assumption ends each run before the exception, which a batch may reach all the same.
         source = """

@@ -170,6 +170,13 @@ class Retries(StoreCase):
         self.script(store % ", retries=0", body, "timing(delay=0)")
         self.quorate(crash("redis"), 0)
 
+    def test_with_a_clock_boto3_pauses_before_it_repeats(self):
+        self.script(
+            "stores.Bucket.one()", 'await wait_for(store.get("k"), LIMIT)', 'LIMIT = param("limit", 1)\ntiming(delay=0)'
+        )
+        self.quorate(LOSS, 1, "TimeoutError")
+        self.quorate(f"{LOSS} -p limit=2", 0)
+
     def test_duplicates_still_apply_beside_a_loss(self):
         self.counter(", retries=0")
         self.quorate(f"{LOSS} --duplicates 1", 1, "at-most is violated")

@@ -61,9 +61,10 @@ def still_locked():
 """
 
 POLLER = """
-from quorate import Node, eventually, no_deadlock, sleep, stores
+from quorate import Node, choose, eventually, no_deadlock, sleep, stores
 
 class Poller(Node):
+    n = 0
     is_done = False
 
     async def run(self):
@@ -97,7 +98,8 @@ class Standstill(Case):
         self.quorate("check reader.py --crashes 1,redis", 1, "removes hint = 1, lock = held")
 
     def test_a_running_loop_with_one_await_does_not_wait(self) -> None:
-        for loop in 'while not await redis.get("ready"): pass', "while not self.is_done: await sleep(1)":
+        polls = 'while not await redis.get("ready"): pass'
+        for loop in polls, "while not self.is_done: await sleep(1)", "while True: self.n = await choose([0, 1])":
             for kind in "eventually", "no_deadlock":
                 with self.subTest(loop=loop, kind=kind):
                     self.write("poller.py", POLLER.replace("LOOP", loop).replace("KIND", kind))

@@ -11,7 +11,7 @@ connections than faults, and further repeats could only be refused by a server t
 the lower of the client's setting and the faults of the check.
 
 A partition outlasts any number of repeats. Where one is possible, a timer lets the client give up a repeated call.
-In timed mode, one pause before the first repeat stands for all of the client's, so that a server can restart meanwhile.
+In timed mode the client pauses before a repeat.
 """
 
 from __future__ import annotations
@@ -39,6 +39,14 @@ GIVE_UP, REPEAT = "give up", "repeat call"
 
 def _repeats_max(store: Any) -> int:
     return min(store._role._retries, settings.resets()) if store._role._is_store else 0
+
+
+def _pause_ms(store: Any, count: int) -> int:
+    """The longest pause after `count` repeats, in whole seconds. A shorter one would need a tick as short."""
+    pauses = [store._role._backoff_ms(it) for it in range(store._role._retries)]
+    # The attempts that a server refuses while it is down are left out, so the first pause has their time.
+    ms = sum(pauses) if not count and settings.may_crash_store() else pauses[count]
+    return (ms + 500) // 1000 * 1000
 
 
 def may_repeat(peer: Any, request: Json) -> bool:
@@ -75,7 +83,7 @@ def repeat(calls: Calls, key: Key) -> bool:
     elif count >= _repeats_max(key[0]):
         return False
     else:
-        pauses = not count and settings.is_timed() and settings.may_crash_store()
+        pauses = settings.is_timed() and _pause_ms(key[0], count) > 0
         keep(asking, key, request.json, count + 1, pauses)
         if not pauses:
             calls.send(key, asking, request.json)
@@ -95,29 +103,24 @@ def on_timer(calls: Calls, name: str, key: Key) -> None:
         calls.send(key, asking, request.json)
 
 
-def timers(calls: Calls) -> set[tuple[str, Key]]:
-    """The timers that must be set, each with its call."""
+def timers(calls: Calls) -> set[tuple[str, Key, int]]:
+    """The timers that must be set, each with its call and its longest time. With 0 it may fire at any moment."""
     found = set()
     for asking in calls.open.values() if settings.resets() else ():
         for key, _, count, pauses in _kept(asking):
             if pauses:
-                found.add((REPEAT, key))
+                found.add((REPEAT, key, _pause_ms(key[0], count - 1)))
             if count and settings.has_partitions():
-                found.add((GIVE_UP, key))
+                found.add((GIVE_UP, key, 0))
     return found
 
 
-def update_timers(before: set[tuple[str, Key]], calls: Calls) -> None:
+def update_timers(before: set[tuple[str, Key, int]], calls: Calls) -> None:
     after = timers(calls)
-    for name, key in sorted(before ^ after, key=repr):
-        timer = {name: {"~call": encode(key)}}
-        if (name, key) in before:
-            emit("cancel_timer", timer)
-        elif name == GIVE_UP:
-            emit("set_timer", timer)
-        else:
-            tick_ms = settings.tick_ms or 1
-            emit("set_timer", timer, 0, -(-key[0]._role._pauses_ms // tick_ms) * tick_ms)
+    for name, key, _ in sorted(before - after, key=repr):
+        emit("cancel_timer", {name: {"~call": encode(key)}})
+    for name, key, ms in sorted(after - before, key=repr):
+        emit("set_timer", {name: {"~call": encode(key)}}, 0, ms)
 
 
 def _kept(asking: Asking | None) -> list[Retry]:

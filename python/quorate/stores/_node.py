@@ -229,8 +229,6 @@ class Store(Node):
     _first_commands: ClassVar[Any] = ()
     _retries: ClassVar[int] = 0
     """How often the usual client repeats a call whose connection is lost."""
-    _pauses_ms: ClassVar[int] = 3000
-    """The longest sum of its pauses between those attempts. boto3 waits up to 1 s, and then up to 2 s."""
     _durability: ClassVar[str] = "always"
     _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
     _has_budget: ClassVar[bool] = False
@@ -306,6 +304,11 @@ class Store(Node):
         if type(expiries) is not int or expiries < 0:
             refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
         return {**budget, "_has_budget": True, "_is_connected": True}
+
+    @classmethod
+    def _backoff_ms(cls, count: int) -> int:
+        """The longest pause of the usual client after so many repeats. This is boto3's."""
+        return min(1000 << count, 20_000)
 
     @classmethod
     def _lost(cls, message: str) -> Exception:

@@ -263,7 +263,6 @@ class Redis(Store):
     """
 
     _kind = "redis"
-    _pauses_ms = 6000
     _shown_as = {"stored": "data"}
     _method_refusal = None
     _expires_on_access = True
@@ -316,6 +315,10 @@ class Redis(Store):
     def _fails_with_none(cls, message: dict[str, Any]) -> bool:
         its_form = decode(message.get("Execute", {}).get("form"))
         return its_form in ((_true_or_none.__name__,), (_is_ok.__name__,)) and not settings.has_former_orders()
+
+    @classmethod
+    def _backoff_ms(cls, count: int) -> int:
+        return min(20 << count, 1000)
 
     @classmethod
     def _countdown(cls) -> str:

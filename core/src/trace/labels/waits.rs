@@ -9,7 +9,7 @@
 //! ```
 //!
 //! So a task also counts as running if something wakes it that moves no other task of its node. For a call that is a message
-//! from each awaited node. For any other wait it is a timer of the task's node. A timer that changes nothing is no step, so
+//! from each awaited node. For any other wait it is a choice or a timer of the task's node. A timer that changes nothing is no step, so
 //! that includes each timer which stays set.
 
 use rustc_hash::FxHashMap;
@@ -67,7 +67,7 @@ pub(super) fn waits(system: &dyn Explain, states: &[Box<[Word]>], steps: &[Inner
 
         stuck.retain(|task| {
             let is_woken = match &task.awaits[..] {
-                [] => has_quiet_timer,
+                [] => has_quiet_timer || chooses(&quiet, &node.name),
                 peers => peers.iter().all(|peer| delivers(&quiet, peer, &node.name)),
             };
             !is_woken && tasks.iter().all(|all| has_line(all, task))
@@ -90,6 +90,11 @@ fn fires(steps: &[&InnerStep], name: &str, fired: &Value) -> bool {
     steps
         .iter()
         .any(|step| matches!(&step.action, Action::Timeout { node, timer, .. } if node == name && timer == fired))
+}
+
+/// Whether one of these steps is a choice of the node with this name.
+fn chooses(steps: &[&InnerStep], name: &str) -> bool {
+    steps.iter().any(|step| matches!(&step.action, Action::Choose { node, .. } if node == name))
 }
 
 /// Whether one of these steps delivers a message between the nodes with these names.
