@@ -36,7 +36,7 @@ class Client(Node):
 
     async def use_stores(self) -> None:
         assert_type(await redis.add_one(), bool)
-        assert_type(await redis.set("k", 1, nx=True), bool)
+        assert_type(await redis.set("k", 1, nx=True), bool | None)
         assert_type(await redis.incr("n"), int)
         assert_type(await redis.compare_and_delete("k", 1), bool)
         await redis.incrr("n")  # type: ignore[attr-defined]
