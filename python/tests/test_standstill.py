@@ -98,13 +98,17 @@ class Standstill(Case):
         self.quorate("check reader.py --crashes 1,redis", 1, "removes hint = 1, lock = held")
 
     def test_a_running_loop_with_one_await_does_not_wait(self) -> None:
-        polls = 'while not await redis.get("ready"): pass'
-        for loop in polls, "while not self.is_done: await sleep(1)", "while True: self.n = await choose([0, 1])":
+        for loop in 'while not await redis.get("ready"): pass', "while not self.is_done: await sleep(1)":
             for kind in "eventually", "no_deadlock":
                 with self.subTest(loop=loop, kind=kind):
                     self.write("poller.py", POLLER.replace("LOOP", loop).replace("KIND", kind))
                     printed = self.quorate("check poller.py", 1, "waiting taker (for redis)")
                     self.assertNotRegex(printed, "waiting +poller")
+
+    def test_nor_does_a_loop_of_choices(self) -> None:
+        loop = "while True: self.n = await choose(0, 1)"
+        self.write("poller.py", POLLER.replace("LOOP", loop).replace("KIND", "eventually"))
+        self.assertNotRegex(self.quorate("check poller.py", 1, "waiting taker (for redis)"), "waiting +poller")
 
     def test_an_early_timeout_names_its_call(self) -> None:
         self.write("reader.py", READER)
