@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! KinderStore, "kinder-store", Warning, Some(Chosen("the store is kinder than its server")),
-//!     "A model in another language declares that its store lacks a behaviour of the server. The built-in stores never do",
+//!     "The model of a store lacks a behaviour of its server that may matter here",
 //!     "model that behaviour ...";
 //! ```
 //!
