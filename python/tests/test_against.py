@@ -283,7 +283,7 @@ class Bases(Repository):
         [change] = self.changes("--against ../program --name two")
         self.assertEqual((change["run"]["only_in"], len(change["run"]["steps"])), ("new", 3))
         self.write("../other", "#!/bin/sh\n").chmod(0o755)
-        self.quorate("check --against ../other", 2, "does not have the command line of quorate")
+        self.quorate("check --against ../other", 2, "it has ended without an answer")
 
 
 class Workflows(Repository):

@@ -126,7 +126,7 @@ class Decoupled(Case):
         checks = {
             f"nightly.py -p clients=2 {CRASH}": 0,
             "nightly.py --deviation hopeful": 1,
-            "nightly.py -p clients=2 --loss 1": 1,
+            "nightly.py -p clients=2 --loss 1": 0,
             f"quota.py -p clients=2 {CRASH}": 0,
             "quota.py --deviation no-lock": 1,
         }

@@ -11,7 +11,9 @@ MODELS = case_count(3, 3)
 
 class Names(Case):
     def states(self, options=""):
-        return self.report(f"check model.py --search full --threads 1 {options}")["statistics"]["distinct"]
+        """Some of the models have no property, so each check selects the built-in one."""
+        command = f"check model.py --search full --threads 1 --property handlers-behave {options}"
+        return self.report(command)["statistics"]["distinct"]
 
     def assert_law(self, source):
         with self.subTest(source):
@@ -31,7 +33,7 @@ class Names(Case):
     @long
     def test_symmetry_renames_tasks_calls_and_sessions(self):
         self.model(model([it for it in STEPS if "update" in it or "slow_echo" in it], SYMMETRIC))
-        for options in ("", "--network fifo", "--crashes '{total=1,of=[\"api\"]}' --property handlers-behave"):
+        for options in ("", "--network fifo", "--crashes '{total=1,of=[\"api\"]}'"):
             self.assertLess(self.states(f"{options} --reduce symmetry"), 0.6 * self.states(options))
 
     @long

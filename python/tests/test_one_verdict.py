@@ -42,7 +42,7 @@ class OneVerdict(Case):
         for step in (None, 0):
             whole = explorer.search(start, step)
             self.assertEqual(claims(whole), expected)
-            self.assertFalse(whole["tone"] == "good" and named(expected, "undecided"))
+            self.assertFalse(whole["headline"]["tone"] == "good" and named(expected, "undecided"))
 
         # Each run begins with one of the first steps, so the worst verdict after them is that of the check.
         indices = [it["index"] for it in explorer.get("options", code=start)["possible"]]

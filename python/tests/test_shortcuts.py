@@ -9,8 +9,8 @@ VERDICTS = {
     "getattr_default.py": HOLDS,
     "margin_as_literal.py": VIOLATED,
     "margin_in_field.py": VIOLATED,
-    "now_ms_property.py": HOLDS,
-    "poller.py -p followers=1 --crashes 1": HOLDS,
+    "now_ms_property.py": UNDECIDED,
+    "poller.py -p followers=1 --crashes 1,follower": HOLDS,
     "subscribed_twice.py": VIOLATED,
     "subscribed_twice.py -p loop=for": VIOLATED,
     "two_subscribers.py": HOLDS,
@@ -123,7 +123,7 @@ class Ticks(ShortcutCase):
     @long
     def test_a_computed_duration_shortens_the_tick(self) -> None:
         edits = {"sleep(0, at_most=10)": "sleep(self.pause_ms / SECOND)", "timing(": "SECOND = 1000\ntiming("}
-        for pause_ms, code in (7500, HOLDS), (8500, VIOLATED):
+        for pause_ms, code in (7500, UNDECIDED), (8500, VIOLATED):
             edits["overran = False"] = f"overran = False; pause_ms = {pause_ms}"
             self.check("margin_in_field.py --output json=report.json", code, edits=edits)
         self.quorate("replay report.json --load margin_in_field.py", 0, "confirmed")

@@ -7,7 +7,9 @@ class Gateway(Node):
     served = set()
 
     async def join(self, user):
-        spawn(self._forward(user, await redis.subscribe("news")))
+        events = await redis.subscribe("news")
+        await events.confirmed()
+        spawn(self._forward(user, events))
 
     async def _forward(self, user, events):
         await anext(events)
