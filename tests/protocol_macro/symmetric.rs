@@ -1,4 +1,4 @@
-//! The full search under a symmetry that nobody has declared.
+//! The full search under a symmetry that the protocol does not declare.
 
 use quorate::cluster::entry;
 

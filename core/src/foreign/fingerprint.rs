@@ -12,7 +12,7 @@
 //! | `vec![4_u8, 5]` | `2, 4, 5` |
 //! | `Some(true)` | `1, 1` |
 //!
-//! The *fingerprint* is XXH3-128 of these bytes. That function is not cryptographic, and need not be: nobody chooses states
+//! The *fingerprint* is XXH3-128 of these bytes. That function is not cryptographic, and need not be: no user chooses states
 //! to make them collide.
 
 #![expect(clippy::disallowed_types, reason = "a state may have a hash map, whose order a fingerprint ignores")]

@@ -2,7 +2,7 @@
 //!
 //! How can loyal lieutenants obey the same order, if the commander may give each a different one?
 //!
-//! The commander tells two of three lieutenants to attack, and the third to retreat. Each relays what it heard to the
+//! The commander orders two of three lieutenants to attack, and the third to retreat. Each relays what it heard to the
 //! others. All three then have the same three orders, and obey their majority: attack.
 //!
 //! **Source.** Leslie Lamport, Robert Shostak and Marshall Pease, [*The Byzantine Generals Problem*] (TOPLAS 4(3),

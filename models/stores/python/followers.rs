@@ -1,6 +1,6 @@
 //! The servers of ZooKeeper that lag behind its leader.
 //!
-//! One client sets `/config`, and tells another, which reads it. The server of the reader has not applied that write yet,
+//! One client sets `/config`, and notifies another, which reads it. The server of the reader has not applied that write yet,
 //! so the read returns the old data.
 //!
 //! Each client has a server of its own here, which applies the writes of the others one by one. It answers reads from

@@ -330,7 +330,7 @@ impl Labels {
         let mut effects = self.ranked(&step, false);
         effects.retain(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
 
-        // Nothing tells which of the keys that a restart has lost is the one that matters.
+        // Any of the keys that a restart has lost may be the one that matters.
         let lost_keys = matches!(step.action, Action::Restart { .. }).then(|| note_on_dropped_keys(&effects)).flatten();
         lost_keys.unwrap_or_else(|| Vec::from_iter(self.noteworthy(&effects).into_iter().map(Effect::note)).join(", "))
     }
