@@ -34,6 +34,8 @@ class Settings:
         """Up to when the clock can be read."""
         self.has_tokens = False
         self.timeouts: int | str = 1
+        self.has_calls = False
+        """Whether any role may await another node."""
         self.has_timeouts = False
         self.replaces_reads = False
         """Whether a retry replaces a read that has timed out."""
@@ -316,6 +318,7 @@ def _connect_stores(stores: list[Any]) -> None:
 
 def describe(callers: list[str]) -> dict[str, Any]:
     """The keys of the description, once the model has loaded. `callers` are the roles that may await other nodes."""
+    settings.has_calls = bool(callers)
     if callers and not settings.is_late_given:
         settings.late = chosen.get("late") or _DEFAULT_LATE
     stores = [node for node in context.nodes if node._role._is_store]

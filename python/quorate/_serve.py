@@ -201,8 +201,6 @@ class _Server:
                 return self.batch(request)
             if request["op"] == "diagram":
                 return self.diagram(request)
-            if request["op"] == "forget":
-                return _steps.forget_call(request)
             if request["op"] == "addressee":
                 return {"task": addressee(request["value"])}
             reached.clear()
@@ -247,8 +245,9 @@ class _Server:
         gc.freeze()
         gc.set_threshold(GARBAGE_MAX)
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
-        traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
+        traits |= {"sources": True, "explains": True, "shows": True, "falsifies": True}
         traits["diagrams"] = True
+        traits["tags_calls"] = settings.has_calls
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         traits["partial_steps"] = True
         traits["prints"] = bool({"print", "pprint"} & mentions.names) or mentions.has_name("stdout")

@@ -15,7 +15,6 @@ from ._tasks.excess import bounded, is_bounded
 from ._tasks.failures import Receipt, receipt
 from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
-from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
 from ._tasks.retries import GIVE_UP, REPEAT, on_timer, timers, update_timers
@@ -342,15 +341,6 @@ def checked_effects() -> list[list[Any]]:
             for ms in effect[3:] if ends_session else effect[2:]:
                 check_duration(ms)
     return effects
-
-
-def forget_call(request: Json) -> Json:
-    state = request["state"]
-    tasks = None if state is None else state.get(TASKS, {})
-    if not (left := forget(tasks, request["peer"], request["received"], request["value"])):
-        return {}
-    tasks, message = left
-    return {"state": _with_tasks(state or {}, tasks), "value": message}
 
 
 def corrupt(request: Json) -> Json:

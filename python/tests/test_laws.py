@@ -189,14 +189,22 @@ class Laws(Comparison):
                 self.assertEqual(full.warned(word), other.warned(word), self.context)
 
     @law
-    def test_the_decoupled_search_agrees_although_it_forgets_abandoned_calls(self, random: Random) -> None:
+    def test_the_searches_agree_that_prune_abandoned_calls(self, random: Random) -> None:
         timing = random.choice(["late=1", "late=0, timeouts=2", "late=1, timeouts='unlimited'", "late=1, delay=1"])
         # The clock is a second leaf.
         model = any_services(random).model(timing=timing, has_clock=True)
-        fault = random.choice(["", "--network fifo", *FAULTS[2:5], *["--crashes '{{total=1,of=[\"client\"]}}'"] * 3])
-        full, other = (self.check(model, fault.format(1), it) for it in ("full", "decoupled"))
-        self.assert_alike(full, other)
-        self.assertEqual([it for it in other.named("undecided") if it.startswith(("always", "step"))], [], self.context)
+        of_client = ["--crashes '{{total=1,of=[\"client\"]}}'", "--crashes '{{total=1,of=[\"client\"]}}' --loss 1"]
+        fault = random.choice(["", "--network fifo", FAULTS[0], *FAULTS[2:], *of_client * 3]).format(1)
+        full = self.check(model, fault)
+
+        # The symmetric search has nothing to merge here but calls, and the decoupled one declines noticed partitions.
+        if "fifo" not in fault:
+            self.assert_alike(full, self.check(model, fault, "symmetric"))
+        if "partitions" not in fault:
+            other = self.check(model, fault, "decoupled")
+            undecided = [it for it in other.named("undecided") if it.startswith(("always", "step"))]
+            self.assert_alike(full, other)
+            self.assertEqual(undecided, [], self.context)
 
     @unittest.skipIf(sys.version_info < (3, 11), "asyncio has no `timeout`")
     @law

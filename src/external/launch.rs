@@ -83,7 +83,6 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_tasks/identity",
     "_tasks/loop",
     "_tasks/names",
-    "_tasks/orphans",
     "_tasks/reader",
     "_tasks/reads",
     "_tasks/repeats",

@@ -8,8 +8,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use parking_lot::{Mutex, MutexGuard};
 use quorate_core::dynamic::{
-    Batches, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
-    StoreSteps, Term,
+    Batches, Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, StoreSteps, Term,
 };
 use quorate_core::model::{Edition, NetworkKind, ParamValue};
 use quorate_core::system::caveats::{Certainty, DeclaredCaveat, DeclaredKind};
@@ -192,7 +191,7 @@ impl Program {
             has_caveats: offers("caveats"),
             has_diagrams: offers("diagrams"),
             compares: offers("compares"),
-            forgets: offers("forgets"),
+            tags_calls: offers("tags_calls"),
             shows: offers("shows"),
             explains: offers("explains"),
             falsifies: offers("falsifies"),
@@ -220,7 +219,7 @@ struct Instance {
     has_caveats: bool,
     has_diagrams: bool,
     compares: bool,
-    forgets: bool,
+    tags_calls: bool,
     shows: bool,
     explains: bool,
     falsifies: bool,
@@ -580,15 +579,7 @@ impl Handlers for Instance {
     }
 
     fn has_tagged_calls(&self) -> bool {
-        self.forgets
-    }
-
-    fn forget(&self, flight: &InFlight) -> Option<Forgotten> {
-        let InFlight { state, peer, is_received, message } = self.forgets.then(|| flight.clone())?;
-        let fields = [("state", state.unwrap_or(Term::Null)), ("peer", number(peer)), ("value", message)];
-        let fields = fields.into_iter().chain([("op", "forget".into()), ("received", Term::Bool(is_received))]);
-        let answer = self.pool.call(&Term::record(fields)).ok()?;
-        Some((record(&answer["state"])?, record(&answer["value"])))
+        self.tags_calls
     }
 
     fn unreached(&self, reached: &[u32]) -> Vec<Lines> {

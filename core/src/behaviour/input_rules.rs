@@ -47,14 +47,6 @@ pub(crate) trait InputRules {
         None
     }
 
-    /// Forgets a call that `node` has abandoned. `message` is in flight to or from that node.
-    ///
-    /// Returns the simpler state of the node (`None` while it is down), and what is left of the message (`None` if
-    /// nothing is). The whole result is `None` unless the message belongs to such a call.
-    fn forget(&self, _node: usize, _state: Option<u32>, _message: u32) -> Option<[Option<u32>; 2]> {
-        None
-    }
-
     /// Whether the sender of a message retransmits it while it is in the state `sender`.
     fn retransmits(&self, sender: u32, message: u32) -> bool;
 

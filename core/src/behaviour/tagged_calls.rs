@@ -4,11 +4,11 @@
 //! `vote`, and continues after two answers. It has then *abandoned* the call to the third server. Its state lists that
 //! call until the answer comes, so that no later call to this server takes the tag.
 //!
-//! A protocol with [`TaggedCalls`] promises three things, on an unordered network without copies or connections:
+//! A protocol with [`TaggedCalls`] promises three things, on an unordered network without copies or ordered connections:
 //!
 //! 1. The list affects only the tags of later calls, and their [marks](super::Mark).
 //! 2. The answer to an abandoned call only shortens the list. One to a call from before a restart has no effect.
-//! 3. A node that answers a request at once does nothing with its tag but to repeat it in that one answer.
+//! 3. No request is ignored. A node that answers one at once does nothing with its tag but to repeat it in that one answer.
 //!
 //! States and messages are the numbers of the protocol's values.
 
@@ -49,8 +49,8 @@ pub(crate) struct CallMessage<'a> {
     pub(crate) is_answer: bool,
     /// `None` for an orphan and its answer.
     pub(crate) tag: Option<&'a CallValue>,
-    /// How often the caller had restarted when it made the call.
-    pub(crate) restarts: &'a CallValue,
+    /// How often the caller had restarted when it made the call, if it had.
+    pub(crate) restarts: Option<&'a CallValue>,
 }
 
 /// The calls of one node to one peer whose answers it ignores, besides the orphans.
@@ -60,7 +60,7 @@ pub(crate) enum AbandonedCalls {
     Nothing,
     /// Those with one of these tags, and those from before the node's last restart.
     #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
-    Listed { tags: Vec<CallValue>, restarts: CallValue },
+    Listed { tags: Vec<CallValue>, restarts: Option<CallValue> },
     /// The node is down.
     All,
 }
@@ -72,7 +72,7 @@ impl AbandonedCalls {
 
         match self {
             Self::Nothing => false,
-            Self::Listed { tags, restarts } => tags.contains(tag) || call.restarts != restarts,
+            Self::Listed { tags, restarts } => tags.contains(tag) || call.restarts != restarts.as_ref(),
             Self::All => true,
         }
     }

@@ -29,15 +29,16 @@ use super::explain::{action, action_of_step, snapshot};
 use super::judge::vacuity;
 use super::missed::Missed;
 use super::rules::Merged;
+use super::steps::Calls;
 use super::verify::{audit, confirm_reductions};
 use crate::model::{Edition, Environment};
 use crate::running::{caught, quietly};
 use crate::system::{
     Action, Census, ClientHistory, Confirmation, Evidence, Explain, FairInstances, IdleSteps, Instantiated, Label,
     Linearization, Merging, ModelForm, ObservableCard, Observables, Observation, Oversight, PathConfirmation,
-    PropertyCard, PropertyConditions, PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals,
-    SecondSearch, Snapshot, StepCache, StepEvidence, StepFairness, StepLabels, Successors, Survey, TransitionSystem,
-    Urgency, Vacuity, Word,
+    PropertyCard, PropertyConditions, PropertySet, Pruned, Pruning, ReportInternals, ResourceUsage, SavedTables,
+    SearchInternals, SecondSearch, Snapshot, StepCache, StepEvidence, StepFairness, StepLabels, Successors, Survey,
+    TransitionSystem, Urgency, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
@@ -335,16 +336,30 @@ impl Instantiated for AnyCluster {
         Some(Box::new(self.in_environment(environment)?))
     }
 
-    fn quotient(&self, pairs: &[[usize; 2]]) -> Option<Box<dyn Explain>> {
+    fn quotient(&self, pairs: &[[usize; 2]], pruning: Option<&Pruning>) -> Option<Box<dyn Explain>> {
         // Each cluster of an `ActorModel` derives a renaming of its own.
-        if pairs.is_empty() || self.actors().is_some() {
+        if pairs.is_empty() && pruning.is_none() || self.actors().is_some() {
             return None;
         }
 
         let chains = pairs.chunk_by(|one, next| one[1] == next[0]);
         let groups = chains.map(|chain| [chain[0][0]].into_iter().chain(chain.iter().map(|pair| pair[1])).collect());
-        let merged = Merged { groups: Some(groups.collect()), drops_stale: false };
+        let groups = (!pairs.is_empty()).then(|| groups.collect());
+        let merged = Merged { groups, drops_stale: false, pruning: pruning.cloned() };
         Some(Box::new(self.variant(self.environment(), merged, None).ok()?))
+    }
+
+    fn can_prune(&self) -> bool {
+        let reads_network = (0..self.properties().len()).any(|property_ix| self.steps.judge().reads_world(property_ix));
+        Calls::of(self.steps.graphs()).is_some() && !reads_network
+    }
+
+    fn pruned(&self, state: &[Word]) -> Box<[Word]> {
+        self.steps.pruned(state)
+    }
+
+    fn pruning_outcome(&self) -> Pruned {
+        self.steps.pruning_outcome()
     }
 
     fn with_former_names(&self) -> Vec<Box<dyn Explain>> {

@@ -9,7 +9,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::batches::Lookahead;
 use super::read_tree::ReadTree;
-use super::{Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Term};
+use super::{Event, Handlers, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
 use crate::system::{Caption, Diagram, ShownNode};
 
@@ -101,7 +101,6 @@ pub(crate) struct Memoised {
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
     corruptions: Memo<(usize, Term), Vec<Term>>,
-    forgotten: Memo<InFlight, Option<Forgotten>>,
     ahead: Lookahead,
     /// Whether `steps` has an error.
     has_failed_step: AtomicBool,
@@ -120,7 +119,7 @@ impl Drop for Memoised {
 
 impl Memoised {
     pub(crate) fn new(code: Arc<dyn Handlers>) -> Self {
-        let (steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions, forgotten) =
+        let (steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions) =
             Default::default();
         Self {
             code,
@@ -133,7 +132,6 @@ impl Memoised {
             histories,
             objects,
             corruptions,
-            forgotten,
             ahead: Lookahead::default(),
             has_failed_step: AtomicBool::new(false),
         }
@@ -225,10 +223,6 @@ impl Memoised {
 
     pub(crate) fn comparable(&self, answer: &Term) -> Result<Term, Breakdown> {
         self.comparables.get(answer.clone(), &|_| attempt(|| self.code.comparable(answer)))
-    }
-
-    pub(crate) fn forget(&self, flight: InFlight) -> Option<Forgotten> {
-        self.forgotten.get(flight, &|flight| attempt(|| Ok(self.code.forget(flight)))).ok()?
     }
 
     pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, Breakdown> {

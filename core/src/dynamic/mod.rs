@@ -13,9 +13,7 @@ mod surroundings;
 mod term;
 
 pub use description::Description;
-pub use protocol::{
-    Batches, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
-};
+pub use protocol::{Batches, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting};
 pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;
 pub(crate) use term::name;

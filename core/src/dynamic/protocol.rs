@@ -219,13 +219,6 @@ pub trait Handlers: Send + Sync {
         false
     }
 
-    /// Simplifies a node and one of its messages, if that belongs to a call whose answer the node will ignore. Apart
-    /// from the names of calls, the result must have every run that the two have.
-    #[doc(hidden)]
-    fn forget(&self, flight: &InFlight) -> Option<Forgotten> {
-        None
-    }
-
     /// The functions that a start or a restart runs.
     #[doc(hidden)]
     fn source_of_start(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Option<Vec<Excerpt>> {
@@ -265,22 +258,6 @@ pub trait Batches {
     /// The failure in the answer for one call, if it has one.
     fn failure(&self, answer: &Term) -> Option<Breakdown>;
 }
-
-/// A node, and a message that is on its way to it or from it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct InFlight {
-    /// `None` while the node is down.
-    pub state: Option<Term>,
-    /// The other end of the message.
-    pub peer: usize,
-    /// Whether the node is its receiver.
-    pub is_received: bool,
-    /// The payload.
-    pub message: Term,
-}
-
-/// The simpler state, which has no meaning for a node that is down, and the simpler message unless it disappears.
-pub type Forgotten = (Term, Option<Term>);
 
 /// What happens to a node that is up.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

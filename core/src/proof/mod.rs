@@ -18,6 +18,7 @@ mod bits;
 pub mod commuting;
 pub mod decoupled;
 mod delays;
+mod ending;
 mod ledger;
 mod obstacle;
 pub mod reduced;

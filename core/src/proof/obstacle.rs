@@ -15,8 +15,8 @@ pub enum Obstacle {
     /// The nodes cannot be divided into servers and at least two clients that talk only to servers.
     #[error("it needs two clients that send each other no messages")]
     NoClients,
-    /// No two nodes are interchangeable.
-    #[error("it needs two nodes that the code and the properties treat alike")]
+    /// No two nodes are interchangeable, and few calls can be pruned.
+    #[error("it needs two nodes that the code and the properties treat alike, or many calls that are abandoned")]
     NoSymmetry,
     /// The rules of the cluster have discarded runs, which only the plain search can recover.
     #[error("a timeout, a bound, a tick or an ignored message needs a further search, which has no symmetry")]

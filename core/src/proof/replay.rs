@@ -12,7 +12,10 @@
 //! The real system also evaluates the property, so the result does not depend on the reduction being right.
 
 use crate::engine::{Ending, Path};
-use crate::system::{PropertySet, Successors, TransitionSystem, Word};
+use crate::system::{Budgets, PropertySet, StepKind, Successors, TransitionSystem, Word};
+
+/// At most so many pruned messages arrive between two states of a reduction.
+const PRUNED_ARRIVALS_MAX: usize = 64;
 
 /// A path from the initial state. It grows only by steps of the system, so it is always a real run.
 pub(super) struct Replay<'s> {
@@ -24,7 +27,7 @@ pub(super) struct Replay<'s> {
 }
 
 impl<'s> Replay<'s> {
-    /// The run without a step.
+    /// The run without a step. Its states are real ones, even if the system prunes those of a search.
     ///
     /// # Panics
     /// Unless the system has exactly one initial state.
@@ -33,7 +36,7 @@ impl<'s> Replay<'s> {
         assert_eq!(states.len(), 1, "a cluster has one initial state");
 
         let path = Path { states, steps: Vec::new(), ending: Ending::Found };
-        Self { system, path, successors: Successors::default() }
+        Self { system, path, successors: Successors::unpruned() }
     }
 
     /// The last state of the run.
@@ -57,6 +60,54 @@ impl<'s> Replay<'s> {
         debug_assert_eq!(self.path.states.len(), self.path.steps.len() + 1);
 
         Some(())
+    }
+
+    /// Takes steps until the last state looks like `target` to a reduction. Returns whether it does.
+    ///
+    /// `view` gives a state as the reduction has it, and the budgets that are left. The step to the target should not cost
+    /// more than `cost`, since later steps may need the rest.
+    pub(super) fn advance_to<V: PartialEq>(
+        &mut self,
+        target: &V,
+        cost: Budgets,
+        view: &mut impl FnMut(&[Word]) -> (V, Budgets),
+    ) -> bool {
+        for _ in 0..=PRUNED_ARRIVALS_MAX {
+            if view(self.state()).0 == *target {
+                return true;
+            }
+            if self.step_towards(target, cost, view).and_then(|index| self.take(index)).is_none() {
+                return false;
+            }
+        }
+        false
+    }
+
+    /// The index of a step to the target. If there is none, it is the delivery of a message that the reduction has pruned.
+    /// That may hold up a tick, or keep a tag in use.
+    fn step_towards<V: PartialEq>(
+        &mut self,
+        target: &V,
+        cost: Budgets,
+        view: &mut impl FnMut(&[Word]) -> (V, Budgets),
+    ) -> Option<usize> {
+        let here = &self.path.states[self.path.steps.len()];
+        let (seen, left) = view(here);
+        self.system.successors(here, &mut self.successors);
+
+        let mut fitting = Vec::new();
+        let mut pruned_arrival = None;
+        for (index, successor) in self.successors.iter().enumerate() {
+            let (next_seen, next_left) = view(&successor.after(here));
+            if next_seen == *target {
+                let costs_more = !cost.affords(left.beyond(next_left));
+                fitting.push((costs_more, index));
+            } else if successor.kind == StepKind::Deliver && next_seen == seen {
+                pruned_arrival.get_or_insert(index);
+            }
+        }
+
+        fitting.into_iter().min().map(|(_, index)| index).or(pruned_arrival)
     }
 
     /// The whole run. The caller must check that it shows a finding.

@@ -19,7 +19,9 @@ use std::sync::Arc;
 #[cfg(doc)]
 use super::ShowsIn;
 use super::environment::Environment;
-use super::{Action, Evidence, Fairness, PropertySet, ReportInternals, Snapshot, TransitionSystem, Word};
+use super::{
+    Action, Evidence, Fairness, PropertySet, Pruned, Pruning, ReportInternals, Snapshot, TransitionSystem, Word,
+};
 
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
 pub trait Explain: TransitionSystem {
@@ -63,9 +65,19 @@ pub trait Instantiated {
     /// A new system of the same protocol and properties in this environment, without reductions.
     fn in_environment(&self, environment: &Environment) -> Option<Box<dyn Explain>>;
 
-    /// A new system with one state for all that these exchanges of neighbours map to each other. The pairs must be in
-    /// ascending order. `None` without pairs, or if they are too many, or change the connections or the cut links.
-    fn quotient(&self, pairs: &[[usize; 2]]) -> Option<Box<dyn Explain>>;
+    /// A new system with one state for all that these exchanges of neighbours map to each other, whose steps may also prune.
+    /// The pairs must be in ascending order. `None` if it would merge nothing, or if the pairs are too many, or change the
+    /// connections or the cut links.
+    fn quotient(&self, pairs: &[[usize; 2]], pruning: Option<&Pruning>) -> Option<Box<dyn Explain>>;
+
+    /// Whether a quotient may prune: the system has calls, and no property can see the messages in flight.
+    fn can_prune(&self) -> bool;
+
+    /// A state without what the steps of this quotient prune.
+    fn pruned(&self, state: &[Word]) -> Box<[Word]>;
+
+    /// What the steps of this quotient have pruned so far.
+    fn pruning_outcome(&self) -> Pruned;
 
     /// The same system with the names that each release wrote into traces, if those may differ.
     fn with_former_names(&self) -> Vec<Box<dyn Explain>>;

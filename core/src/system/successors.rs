@@ -63,6 +63,8 @@ pub struct Successors {
     has_optional_cut: bool,
     /// Whether the system should keep the steps that break an assumption. [`clear`](Self::clear) keeps it.
     ignores_assumptions: bool,
+    /// Whether a system that prunes should give the real states instead. [`clear`](Self::clear) keeps it.
+    is_unpruned: bool,
     /// A lower bound on the states that follow without a fault. 0 unless computing a step has looked ahead.
     ahead_count: usize,
 }
@@ -139,6 +141,7 @@ impl Successors {
             has_voluntary_cut: false,
             has_optional_cut: false,
             ignores_assumptions: false,
+            is_unpruned: false,
             ahead_count: 0,
         }
     }
@@ -151,6 +154,16 @@ impl Successors {
     /// Whether the system should add the steps which assumptions block, like any others.
     pub(crate) fn ignores_assumptions(&self) -> bool {
         self.ignores_assumptions
+    }
+
+    /// An empty buffer that gets the real states, even from a system that [prunes](super::Pruning) them.
+    pub(crate) fn unpruned() -> Self {
+        Self { is_unpruned: true, ..Self::default() }
+    }
+
+    /// Whether the system should leave the abandoned calls in its states.
+    pub(crate) fn is_unpruned(&self) -> bool {
+        self.is_unpruned
     }
 
     /// The properties for which visibility is tracked.

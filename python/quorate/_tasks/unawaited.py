@@ -7,7 +7,6 @@ from before a restart changes nothing. No task can notice either, so the step ha
 from __future__ import annotations
 
 from .excess import BEHIND
-from .orphans import abandoning
 from .waits import RETURN
 
 TYPE_CHECKING = False
@@ -32,4 +31,9 @@ def loop_after_unawaited(request: Json, loop: Json) -> Json | None:
 
     key = {"#tuple": [{"#node": request["from"]}, fields["await"]]}
     abandoned = loop.get("abandoned", {}).get("#set", [])
-    return abandoning(loop, [it for it in abandoned if it != key]) if key in abandoned else None
+    if key not in abandoned:
+        return None
+
+    rest = [it for it in abandoned if it != key]
+    others = {name: value for name, value in loop.items() if name != "abandoned"}
+    return {**others, "abandoned": {"#set": rest}} if rest else others

@@ -1,14 +1,14 @@
 //! The decoupled search against the full search, on random protocols.
 //!
 //! The states that it stands for must be those of the full search, apart from states that have less budget left than
-//! another one with the same nodes, and from the messages and calls that it forgets. Its verdicts must agree too.
+//! another one with the same nodes, and from the messages and calls that it prunes. Its verdicts must agree too.
 
 use std::collections::BTreeMap;
 
 use quorate_core::engine::{Method, StopReason};
 use quorate_core::proof::decoupled::{Guard, Inspection, inspect};
 use quorate_core::proof::{Ledger, Obstacle, Proof, WorkLimit, decidable};
-use quorate_core::system::{FairnessOverride, Feature, ForgettingRule, StepKind, Word};
+use quorate_core::system::{FairnessOverride, Feature, PruningRule, StepKind, Word};
 use quorate_test_support::effort::is_thorough;
 
 use super::case::{Case, Graph, Mistake, Tally};
@@ -43,12 +43,12 @@ impl Inspected for Decoupled {
         (Guard::EndingDelays, Family::TwistedClients, 623),
         (Guard::CertainWays, Family::Clients, 8),
         (Guard::SymmetricHubs, Family::Quorums, 44),
-        (Guard::Pruning(ForgettingRule::Orphans), Family::Quorums, 21),
-        (Guard::Pruning(ForgettingRule::AbandoningEchoes), Family::Quorums, 17),
-        (Guard::Pruning(ForgettingRule::OwnCalls), Family::Quorums, 43),
-        (Guard::Pruning(ForgettingRule::PromptAnswers), Family::Quorums, 9),
-        (Guard::Pruning(ForgettingRule::LastingCrashes), Family::Quorums, 50),
-        (Guard::Pruning(ForgettingRule::UnnoticedLosses), Family::Quorums, 135),
+        (Guard::Pruning(PruningRule::Orphans), Family::Quorums, 21),
+        (Guard::Pruning(PruningRule::AbandoningEchoes), Family::Quorums, 17),
+        (Guard::Pruning(PruningRule::OwnCalls), Family::Quorums, 43),
+        (Guard::Pruning(PruningRule::PromptAnswers), Family::Quorums, 9),
+        (Guard::Pruning(PruningRule::LastingCrashes), Family::Quorums, 50),
+        (Guard::Pruning(PruningRule::UnnoticedLosses), Family::Quorums, 135),
     ];
 
     fn case_count(family: Family) -> u32 {
@@ -77,7 +77,7 @@ impl Inspected for Decoupled {
         } else if family == Family::HarshClients {
             assert!(tally.of("declined") * 5 < searched);
         } else if matches!(family, Family::Quorums | Family::RepeatedQuorums) {
-            assert!(tally.of("forgetful") * 8 > searched);
+            assert!(tally.of("pruned") * 8 > searched);
             assert!(tally.of("symmetric hubs") > 0 || family == Family::RepeatedQuorums);
         }
     }
@@ -94,7 +94,7 @@ fn compare_within(work_max: u64, case: &Case, without: Option<Guard>, tally: &mu
     tally.add("declined", result.is_none());
     let Some(result) = result else { return Ok(()) };
     case.judge(case.all(), result.cleared, &result.found, tally)?;
-    // Forgetting changes which tag a later call takes, so there only the verdicts are comparable.
+    // Pruning changes which tag a later call takes, so there only the verdicts are comparable.
     tally.add("larger", case.family != Family::RepeatedQuorums && !compare_states(case, &result)?);
     tally.add("timed", case.system.internals().views.features().contains(&Feature::Timed));
     tally.add("assumed", case.system.internals().views.features().contains(&Feature::Assumptions));
@@ -102,7 +102,7 @@ fn compare_within(work_max: u64, case: &Case, without: Option<Guard>, tally: &mu
     tally.add("symmetric", result.is_symmetric);
     tally.add("symmetric hubs", result.has_symmetric_hubs);
     tally.add("widened", result.has_widened);
-    tally.add("forgetful", result.has_forgotten_calls);
+    tally.add("pruned", result.has_pruned_calls);
     Ok(())
 }
 

@@ -56,6 +56,7 @@ pub fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reduc
         tally.add("beside the full search", method == Method::Auto && search.method != Method::Full);
         tally.add("with symmetry", finding.is_none() && reductions.symmetry);
         tally.add(method.word(), finding.is_none() && !reductions.symmetry);
+        tally.add("fair by pruning", method == Method::Symmetric && card.kind.assumes_fairness());
         let Some(finding) = finding.filter(|_| search.method != Method::Full) else { continue };
 
         let mut instance = instance.clone();
@@ -106,6 +107,11 @@ fn all_searches_agree_on_clients() {
 #[test]
 fn all_searches_agree_on_twisted_clients() {
     agree(&[Family::TwistedClients], 120, &["reduced", "commuting", "symmetric", "replayed liveness"]);
+}
+
+#[test]
+fn all_searches_agree_where_calls_are_abandoned() {
+    agree(&[Family::Quorums, Family::RepeatedQuorums], 60, &["symmetric", "fair by pruning", "replayed liveness"]);
 }
 
 #[test]

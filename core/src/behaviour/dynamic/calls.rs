@@ -30,7 +30,7 @@ impl TaggedCalls for Dynamic {
         Some(CallMessage {
             is_answer: *name == ANSWER,
             tag: (!is_orphan).then_some(tag),
-            restarts: &fields[RESTARTS_OF_CALL],
+            restarts: fields.get(RESTARTS_OF_CALL),
         })
     }
 
@@ -40,7 +40,7 @@ impl TaggedCalls for Dynamic {
 
         AbandonedCalls::Listed {
             tags: to_peer.map(|call| call[1].clone()).collect(),
-            restarts: tasks[RESTARTS].clone(),
+            restarts: tasks.get(RESTARTS).cloned(),
         }
     }
 

@@ -27,7 +27,7 @@ use super::{
     TaggedCalls, View, WorldView,
 };
 use crate::dynamic::memo::{Call, Memoised};
-use crate::dynamic::{Effect, Event, InFlight, Outcome, Term, name};
+use crate::dynamic::{Effect, Event, Outcome, Term, name};
 use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
@@ -520,20 +520,6 @@ impl InputRules for Dynamic {
 
     fn tagged_calls(&self) -> Option<&dyn TaggedCalls> {
         self.code.code.has_tagged_calls().then_some(self)
-    }
-
-    fn forget(&self, node: usize, state: Option<u32>, message: u32) -> Option<[Option<u32>; 2]> {
-        let (from, to) = self.ends(message);
-        let (simpler, rest) = self.code.forget(InFlight {
-            state: state.map(|state| self.get::<Term>(Kind::State, state).clone()),
-            peer: if to == node { from } else { to },
-            is_received: to == node,
-            message: self.message(message).msg.clone(),
-        })?;
-        Some([
-            state.map(|_| self.data.number(Kind::State, &simpler)),
-            rest.map(|it| self.number_message(from, to, &it)),
-        ])
     }
 
     fn retransmits(&self, _: u32, _: u32) -> bool {

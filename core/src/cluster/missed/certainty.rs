@@ -46,7 +46,7 @@ enum Reason {
 impl<'a> Certainty<'a> {
     /// `None` if every step is certain.
     pub(super) fn new(steps: &'a Steps) -> Option<Self> {
-        let gone = Gone::of(steps.words());
+        let gone = Gone::of(steps);
         let cards = steps.judge().conditions().cards();
         // A duplicating network has the same messages in flight, whether they have arrived or not.
         let reading_network = PropertySet::of(cards.len(), |ix| {

@@ -9,6 +9,7 @@ use rustc_hash::FxBuildHasher;
 use crate::cancel;
 use crate::cluster::nodes::{Logged, NodeEvent, entries};
 use crate::cluster::rules::message_of;
+use crate::cluster::steps::Steps;
 use crate::cluster::words::Words;
 
 /// The size limit of one node's table: 64 MiB. Beyond it, any message may be gone in any state.
@@ -36,7 +37,8 @@ struct Seen {
 
 impl Gone {
     /// By node.
-    pub(super) fn of(words: &Words) -> Vec<Self> {
+    pub(super) fn of(steps: &Steps) -> Vec<Self> {
+        let words = steps.words();
         let mut seen = vec![Seen::default(); words.rules().node_count()];
         for made in entries(&words.graphs().journal().numbers()) {
             if let Logged::Handled { node, state, after, .. } = made
@@ -45,6 +47,10 @@ impl Gone {
                 seen[node].edges.push((state, after));
             }
         }
+        for (node, state, pruned) in steps.pruned_states() {
+            seen[node].edges.push((state, pruned));
+        }
+
         // The log lacks steps of a node that was not cached.
         let is_logged = |node: usize| words.graphs().is_logged(node);
         for (node, seen) in seen.iter_mut().enumerate().filter(|(node, _)| is_logged(*node)) {

@@ -109,7 +109,8 @@ impl SecondSearch for Missed<'_> {
     fn systems(&self, properties: PropertySet) -> SecondSystems {
         let rules = self.any.steps.rules();
         let consuming = Environment { no_op: NoOpDelivery::Consume, ..rules.environment().clone() };
-        let consuming = |groups| self.variant(&consuming, Merged { groups, drops_stale: false }, None);
+        let consuming =
+            |groups| self.variant(&consuming, Merged { groups, drops_stale: false, ..rules.merged() }, None);
         // A condition that reads the network can depend on any message, anywhere on the run.
         let searched = match properties.intersection(self.certainty.reading_network()).is_empty() {
             true => self.tracking(self.tracked().messages(self.any.steps.graphs())),

@@ -17,7 +17,6 @@ use std::sync::atomic::Ordering;
 use super::NodeGraphs;
 use super::graph::Sent;
 use super::journal::{Logged, Renamed};
-use super::queries::Query;
 use super::state::{Life, NodeState, OpenChoice, SessionEnd, SetTimer, Timers, set_timer};
 use crate::behaviour::Kind;
 use crate::cluster::rules::{Group, IDENTITY};
@@ -190,16 +189,6 @@ impl NodeGraphs {
     /// The image of the facts of an effect under any renaming.
     pub(crate) fn facts_under(&self, images: &[u8], facts: u32) -> u32 {
         self.facts.intern(self.rename(Kind::Facts, self.facts(facts), images))
-    }
-
-    /// What [forgetting](crate::behaviour::InputRules::forget) leaves of a state of `node`, and of a message to `receiver`.
-    pub(crate) fn forget(&self, node: usize, state: u32, receiver: usize, message: u32) -> Option<(u32, Option<u32>)> {
-        let payload = self.message(receiver, message).message;
-        let [simpler, rest] = self.behaviour.forget(node, self.state(node, state).actor_state(), payload)?;
-        self.queries.add(Query::Forget { node, state, receiver, message });
-
-        let rest = rest.map(|payload| self.with_payload(receiver, message, payload));
-        Some((simpler.map_or(state, |simpler| self.with_actor_state(node, state, simpler)), rest))
     }
 
     /// A state of `node` with another state of its actor. Its timers, choices and disk stay.

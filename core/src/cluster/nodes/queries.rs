@@ -1,4 +1,4 @@
-//! The calls into the protocol's code that only reductions make.
+//! The calls of `select_facts`, which only reductions make.
 //!
 //! Symmetry must preserve them too. They are not in the journal, because no checkpoint needs them.
 
@@ -6,13 +6,11 @@ use parking_lot::Mutex;
 
 use crate::store::{Interner, Numbered};
 
-/// The arguments of one call, by their numbers in the graphs.
+/// The arguments of one call of [`select_facts`](super::NodeGraphs::select_facts), by their numbers in the graphs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Query {
-    /// Of [`select_facts`](super::NodeGraphs::select_facts).
-    Select { facts: u32, readers: u32 },
-    /// Of [`forget`](super::NodeGraphs::forget).
-    Forget { node: usize, state: u32, receiver: usize, message: u32 },
+pub(crate) struct Query {
+    pub(crate) facts: u32,
+    pub(crate) readers: u32,
 }
 
 /// The distinct queries, in order.
@@ -23,13 +21,9 @@ pub(crate) struct Queries {
 }
 
 impl Queries {
-    pub(super) fn add(&self, query: Query) {
-        self.all.lock().insert(query);
-    }
-
     pub(super) fn add_selection(&self, facts: u32, readers: &[&str]) {
         let readers = self.readers.intern(readers.iter().map(|name| (*name).to_owned()).collect());
-        self.add(Query::Select { facts, readers });
+        self.all.lock().insert(Query { facts, readers });
     }
 
     /// All but the first `count`.

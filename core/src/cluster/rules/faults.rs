@@ -72,7 +72,8 @@ impl BudgetWords {
 
 impl Layout {
     /// Places the words that this environment needs, without gaps, in the order of [`first_words`](Self::first_words).
-    pub(crate) fn new(outline: &Outline, environment: &Environment, targets: &Targets) -> Self {
+    /// If the cluster `prunes`, any step may remove messages elsewhere.
+    pub(crate) fn new(outline: &Outline, environment: &Environment, targets: &Targets, prunes: bool) -> Self {
         let node_count = outline.members.len();
         let mut budgets = BudgetWords { first_position: node_count + 1, placed: Vec::new() };
         let loss = budgets.place("loss", environment.loss.total.bound());
@@ -116,7 +117,7 @@ impl Layout {
             clocks,
             first_clock: first_word(kind),
             budgets: budgets.placed,
-            free_kinds: free_kinds(outline, loss.is_some(), has_timeouts),
+            free_kinds: if prunes { 0 } else { free_kinds(outline, loss.is_some(), has_timeouts) },
         }
     }
 
@@ -194,6 +195,11 @@ impl Layout {
             | bit_if_spent(StepKind::Crash, self.crashes, state)
             | bit_if_spent(StepKind::Duplicate, self.duplicates, state)
             | bit_if_spent(StepKind::Pause, self.pauses, state)
+    }
+
+    /// How many messages can still be lost, if that has a bound.
+    pub(crate) fn losses_left(&self, state: &[Word]) -> Word {
+        self.loss.map_or(0, |position| state[position])
     }
 
     /// Charges a step to its budgets by calling `edit` with each position and new word. Returns `None` if a budget is

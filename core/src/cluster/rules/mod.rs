@@ -38,7 +38,7 @@ pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
 use crate::behaviour::{Mark, Outline};
 use crate::model::{Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Topology, WithinSteps};
-use crate::system::Word;
+use crate::system::{Pruning, Word};
 
 /// By node: messages by their numbers in the behaviour.
 pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
@@ -50,6 +50,8 @@ pub(crate) struct Merged {
     pub(crate) groups: Option<Vec<Vec<usize>>>,
     /// Whether it removes stale messages.
     pub(crate) drops_stale: bool,
+    /// How its steps prune the calls that no node awaits, if they do.
+    pub(crate) pruning: Option<Pruning>,
 }
 
 impl Merged {
@@ -68,7 +70,7 @@ impl Merged {
         } else {
             None
         };
-        Ok(Self { groups, drops_stale: reductions.stale_messages })
+        Ok(Self { groups, drops_stale: reductions.stale_messages, pruning: None })
     }
 }
 
@@ -88,6 +90,7 @@ pub(crate) struct Rules {
     has_slots: bool,
     has_urgent_options: bool,
     drops_stale: bool,
+    pruning: Option<Pruning>,
     tracked: Option<Messages>,
 }
 
@@ -105,7 +108,7 @@ impl Rules {
     ) -> Result<Self, String> {
         let edition = EditionRules::of(environment.interpretation.edition);
         let targets = Targets::new(outline, environment, edition)?;
-        let layout = Layout::new(outline, environment, &targets);
+        let layout = Layout::new(outline, environment, &targets, merged.pruning.is_some());
         let has_connections = !outline.connections.is_empty();
         let has_timeouts = targets.awaiting.contains(&true);
         check_needs(outline, environment, has_timeouts)?;
@@ -137,6 +140,7 @@ impl Rules {
             has_slots: outline.marks.contains(&Mark::Slot),
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
             drops_stale: merged.drops_stale,
+            pruning: merged.pruning,
             tracked,
         })
     }
@@ -196,7 +200,8 @@ impl Rules {
 
     /// What these rules merge.
     pub(crate) fn merged(&self) -> Merged {
-        Merged { groups: self.group.as_ref().map(|group| group.groups.clone()), drops_stale: self.drops_stale }
+        let groups = self.group.as_ref().map(|group| group.groups.clone());
+        Merged { groups, drops_stale: self.drops_stale, pruning: self.pruning.clone() }
     }
 
     /// The permutations of members, under the symmetry reduction.
@@ -207,6 +212,11 @@ impl Rules {
     /// Whether stale messages are left out of inboxes.
     pub(crate) fn drops_stale(&self) -> bool {
         self.drops_stale
+    }
+
+    /// How steps prune abandoned calls, if they do.
+    pub(crate) fn pruning(&self) -> Option<&Pruning> {
+        self.pruning.as_ref()
     }
 
     /// In the [second search](super::missed): the messages that follow the rules of `no_op = "consume"`.

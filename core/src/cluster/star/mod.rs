@@ -5,20 +5,16 @@
 //! the other leaves are blank, give the same results as in any whole state.
 
 mod centre;
-mod orphans;
 mod parts;
-mod pruning;
-mod reads;
 mod rows;
-mod value;
 
 use self::parts::Parts;
 use self::rows::{Rows, conflict_of};
 use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
-    Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting, ForgettingRule,
-    FreeTimeouts, Part, Pruning, StarRow, StarSystem, Word,
+    Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, FreeTimeouts, Part, Pruned, Pruning,
+    StarRow, StarSystem, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -98,16 +94,13 @@ impl StarSystem for Star<'_> {
         self.steps.rules().has_timeouts()
     }
 
-    fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>) {
-        self.parts.prune(pruning, disabled_rule);
+    fn prune(&mut self, pruning: &Pruning) {
+        self.parts.prune(pruning);
     }
 
-    fn forget_calls(&mut self) {
-        self.parts.forget_calls();
-    }
-
-    fn forgetting(&mut self) -> Forgetting {
-        self.parts.forgetting()
+    fn pruned(&mut self) -> Pruned {
+        let words = self.steps.words();
+        self.parts.pruner().map(|pruner| pruner.outcome(words)).unwrap_or_default()
     }
 
     fn lanes(&self) -> &[usize] {

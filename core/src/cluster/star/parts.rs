@@ -4,20 +4,28 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
-use super::orphans::{is_at_bound, may_forget, simpler};
-use super::pruning::{AbandonedIx, Pruner};
-use super::value::{PartValue, canonical};
 use crate::behaviour::Reads;
 use crate::cluster::judge::Judge;
 use crate::cluster::rules::{left_of, message_of, with_message};
+use crate::cluster::steps::{AbandonedIx, Inboxes, NoticedLosses, Pruner};
 use crate::cluster::words::Words;
 use crate::store::grown;
-use crate::system::{Budgets, Centre, Exchange, Forgetting, ForgettingRule, Part, Pruning, Word};
+use crate::system::{Budgets, Centre, Exchange, Part, Pruning, PruningRule, Word};
 
 /// More than any step takes of a budget.
 const PLENTY: Word = 1 << 20;
 
 pub(super) type State = SmallVec<[Word; 20]>;
+type HubWords = SmallVec<[Word; 4]>;
+
+/// What a part consists of.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PartValue {
+    leaf: usize,
+    word: Word,
+    /// By hub: the number of an inbox with the leaf's messages to it.
+    sent: SmallVec<[u32; 4]>,
+}
 
 /// The centres and parts of a cluster. The nodes of the centre are its *hubs*.
 ///
@@ -37,12 +45,12 @@ pub(super) struct Parts<'a> {
     lanes: Vec<usize>,
     centres: IndexSet<State, FxBuildHasher>,
     parts: IndexSet<PartValue, FxBuildHasher>,
-    pruner: Option<Pruner<'a>>,
-    /// What the model has forgotten, one message at a time. `None` if it is not asked.
-    forgetting: Option<Forgetting>,
+    pruner: Option<Pruner>,
+    /// The words of the hubs in a centre -> those without the calls that they have abandoned.
+    pruned_hubs: FxHashMap<HubWords, HubWords>,
     /// By part: what is left of it without the calls that its leaf has abandoned.
     simplest: Vec<Option<Part>>,
-    /// (part, place of a hub, its abandoned calls) -> the part without those.
+    /// (part, hub, its abandoned calls) -> the part without those.
     pruned: FxHashMap<(Part, usize, AbandonedIx), Part>,
     /// (hub, inbox, leaf) -> the inbox with only the messages of that leaf, or of the hubs.
     selected: FxHashMap<(usize, u32, Option<usize>), u32>,
@@ -68,7 +76,7 @@ impl<'a> Parts<'a> {
             centres: IndexSet::default(),
             parts: IndexSet::default(),
             pruner: None,
-            forgetting: None,
+            pruned_hubs: FxHashMap::default(),
             simplest: Vec::new(),
             pruned: FxHashMap::default(),
             selected: FxHashMap::default(),
@@ -117,7 +125,8 @@ impl<'a> Parts<'a> {
                 self.hubs.iter().zip(sent).filter(|(hub, it)| !words.numbered_inbox(**hub, **it).is_empty())
             {
                 let (own, inbox) = words.parts(hub, state[hub]);
-                let merge = || canonical(words, hub, [inbox, sent].map(|it| words.numbered_inbox(hub, it)).concat());
+                let merge =
+                    || words.number_flights(hub, [inbox, sent].map(|it| words.numbered_inbox(hub, it)).concat());
                 state[hub] = words.word(hub, own, *self.merged.entry((hub, inbox, sent)).or_insert_with(merge));
             }
         }
@@ -130,12 +139,22 @@ impl<'a> Parts<'a> {
             let hub = self.hubs[at];
             stage[hub] = self.words.word(hub, self.words.state_number(hub, state[hub]), self.select(hub, state, None));
         }
-        if let Some(pruner) = &mut self.pruner {
-            pruner.prune_centre(&mut stage, &self.leaves);
-        }
+        self.prune_hubs(&mut stage);
         self.blank_leaves(&mut stage);
         self.lanes.iter().for_each(|lane| stage[*lane] = PLENTY);
         self.centres.insert_full(stage).0 as Centre
+    }
+
+    /// Prunes the hubs in a centre, which has only the messages between them.
+    fn prune_hubs(&mut self, centre: &mut [Word]) {
+        let Some(pruner) = &mut self.pruner else { return };
+        let words_of_hubs = |state: &[Word]| HubWords::from_iter(self.hubs.iter().map(|hub| state[*hub]));
+
+        let pruned = self.pruned_hubs.entry(words_of_hubs(centre)).or_insert_with(|| {
+            pruner.prune_nodes(self.words, &self.hubs, &self.hubs, &mut centre[..self.leaf_of.len()]);
+            words_of_hubs(centre)
+        });
+        self.hubs.iter().zip(&*pruned).for_each(|(hub, word)| centre[*hub] = *word);
     }
 
     /// Replaces each leaf with a blank that looks the same to the assumptions.
@@ -165,7 +184,7 @@ impl<'a> Parts<'a> {
     /// The part of a leaf after the sample of an echo of `hub`. The states of the other hubs belong to that sample, and
     /// say nothing about the calls in this part.
     pub(super) fn part_after_echo(&mut self, state: &[Word], leaf: usize, hub: usize) -> Part {
-        let trusts_sample = self.pruner.as_ref().is_some_and(|pruner| pruner.lacks(ForgettingRule::OwnCalls));
+        let trusts_sample = self.pruner.as_ref().is_some_and(|pruner| pruner.lacks(PruningRule::OwnCalls));
         self.part_for_hubs(state, leaf, |other| other == hub || trusts_sample)
     }
 
@@ -175,59 +194,70 @@ impl<'a> Parts<'a> {
         let sent = (0..self.hubs.len()).map(|at| self.select(self.hubs[at], state, Some(leaf))).collect();
         let mut part = self.parts.insert_full(PartValue { leaf, word: state[node], sent }).0 as Part;
 
-        if let Some(pruner) = &mut self.pruner {
-            for (place, &hub) in self.hubs.iter().enumerate().filter(|(_, hub)| is_known(**hub)) {
-                let abandoned = pruner.abandoned_by(hub, self.words.state_number(hub, state[hub]), node);
-                part = *self.pruned.entry((part, place, abandoned)).or_insert_with(|| {
-                    let mut value = self.parts[part as usize].clone();
-                    pruner.prune_for_hub(&mut value, node, hub, place, abandoned);
-                    self.parts.insert_full(value).0 as Part
-                });
+        for at in 0..self.hubs.len() {
+            let hub = self.hubs[at];
+            if is_known(hub) {
+                part = self.pruned_for_hub(part, hub, self.words.state_number(hub, state[hub]));
             }
         }
-
-        self.simplified(part)
+        self.pruned_for_leaf(part)
     }
 
-    /// A part without the calls that its leaf has abandoned, as far as those are pruned or forgotten.
-    fn simplified(&mut self, part: Part) -> Part {
+    /// A part without the calls that a hub has abandoned in this state.
+    fn pruned_for_hub(&mut self, part: Part, hub: usize, state: u32) -> Part {
+        let words = self.words;
+        let (_, node, _) = self.owner(part);
+        let Some(pruner) = &mut self.pruner else { return part };
+
+        let abandoned = pruner.abandoned_by(words, hub, state, node);
+        if let Some(known) = self.pruned.get(&(part, hub, abandoned)) {
+            return *known;
+        }
+
+        let pruned = self.edited(part, |pruner, own, inboxes| {
+            pruner.prune_link(words, [hub, node], abandoned, inboxes);
+            own
+        });
+        self.pruned.insert((part, hub, abandoned), pruned);
+        pruned
+    }
+
+    /// A part without the calls that its leaf has abandoned.
+    fn pruned_for_leaf(&mut self, part: Part) -> Part {
         if let Some(known) = *grown(&mut self.simplest, part as usize, || None) {
             return known;
         }
 
-        let mut value = self.parts[part as usize].clone();
-        let node = self.leaves[value.leaf];
-        if let Some(pruner) = &mut self.pruner {
-            pruner.prune_for_leaf(&mut value, node);
-        }
-        if let Some(forgetting) = &mut self.forgetting {
-            forgetting.is_at_bound |= is_at_bound(self.words, &self.hubs, &value);
-            while let Some(simpler) = simpler(self.words, node, &self.hubs, &value) {
-                forgetting.has_changed = true;
-                value = simpler;
-            }
-        }
-
-        let simplest = self.parts.insert_full(value).0 as Part;
-        self.simplest[part as usize] = Some(simplest);
-        simplest
+        let words = self.words;
+        let (_, node, _) = self.owner(part);
+        let callees = Vec::from_iter(self.hubs.iter().copied().chain([node]));
+        let pruned = self.edited(part, |pruner, own, inboxes| pruner.prune_caller(words, node, own, &callees, inboxes));
+        self.simplest[part as usize] = Some(pruned);
+        pruned
     }
 
-    pub(super) fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>) {
-        self.pruner = Pruner::new(self.words, &self.hubs, pruning, disabled_rule);
+    /// A part after `prune` has changed its inboxes. That gets the state of the leaf, and returns the new one.
+    fn edited(&mut self, part: Part, prune: impl FnOnce(&mut Pruner, u32, &mut Inboxes) -> u32) -> Part {
+        let Some(pruner) = &mut self.pruner else { return part };
+        let PartValue { leaf, word, ref sent } = self.parts[part as usize];
+        let node = self.leaves[leaf];
+        let (own, inbox) = self.words.parts(node, word);
+
+        // The other leaves get this number too, and no link of the part leads to them.
+        let mut inboxes = Inboxes::from_elem(inbox, self.leaf_of.len());
+        self.hubs.iter().zip(sent).for_each(|(hub, sent)| inboxes[*hub] = *sent);
+        let own = prune(pruner, own, &mut inboxes);
+
+        let sent = self.hubs.iter().map(|hub| inboxes[*hub]).collect();
+        self.parts.insert_full(PartValue { leaf, word: self.words.word(node, own, inboxes[node]), sent }).0 as Part
     }
 
-    pub(super) fn pruner(&mut self) -> Option<&mut Pruner<'a>> {
+    pub(super) fn prune(&mut self, pruning: &Pruning) {
+        self.pruner = Pruner::new(self.words, pruning, NoticedLosses::Possible);
+    }
+
+    pub(super) fn pruner(&mut self) -> Option<&mut Pruner> {
         self.pruner.as_mut()
-    }
-
-    pub(super) fn forget_calls(&mut self) {
-        let are_pruned = self.pruner.as_mut().and_then(Pruner::outcome).is_some();
-        self.forgetting = (!are_pruned && may_forget(self.words)).then(Forgetting::default);
-    }
-
-    pub(super) fn forgetting(&mut self) -> Forgetting {
-        self.pruner.as_mut().and_then(Pruner::outcome).or(self.forgetting).unwrap_or_default()
     }
 
     /// What the steps from a projection to this state have taken of the budgets.
@@ -303,7 +333,8 @@ impl<'a> Parts<'a> {
     fn inbox_under(&self, images: &[u8], node: usize, inbox: u32) -> u32 {
         let graphs = self.words.graphs();
         let image = |it: &u32| with_message(graphs.message_under(images, node, message_of(*it)), left_of(*it));
-        canonical(self.words, images[node].into(), self.words.numbered_inbox(node, inbox).iter().map(image).collect())
+        self.words
+            .number_flights(images[node].into(), self.words.numbered_inbox(node, inbox).iter().map(image).collect())
     }
 
     pub(super) fn bytes(&self) -> usize {
@@ -311,6 +342,7 @@ impl<'a> Parts<'a> {
         self.centres.capacity() * (size_of::<State>() + 16)
             + self.parts.capacity() * (size_of::<PartValue>() + 16)
             + memos
+            + self.pruned_hubs.capacity() * 2 * size_of::<HubWords>()
             + self.pruner.as_ref().map_or(0, Pruner::bytes)
     }
 }

@@ -4,11 +4,9 @@ use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
 use super::parts::{Parts, State};
-use super::pruning::AbandonedIx;
-use super::value::with_flight;
 use crate::cluster::nodes::NodeEvent;
 use crate::cluster::rules::Cost;
-use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
+use crate::cluster::steps::{AbandonedIx, Delivery, Move, Steps, read_moves};
 use crate::system::{
     Centre, Conflict, Dependence, Echo, FairInstance, FreeTimeouts, Owed, Part, StarMove, StarRow, StepKind,
     Successors, Word,
@@ -139,16 +137,15 @@ impl<'a> Rows<'a> {
         })
     }
 
-    /// Adds the loss of a message that is [pruned](super::pruning), for each link on which that would free a timer.
+    /// Adds the loss of a message that is [pruned](crate::cluster::steps::Pruner), for each link on which that would free a timer.
     fn add_unseen_losses(&mut self, parts: &mut Parts<'_>, here: &Projection, row: &mut StarRow) {
-        if !parts.pruner().is_some_and(|pruner| pruner.hides_losses()) {
-            return;
-        }
-
         let hubs = parts.hubs().to_vec();
         for (at, &hub) in hubs.iter().enumerate() {
             let peers = here.leaf.map_or(hubs[..at].to_vec(), |leaf| vec![parts.leaves()[leaf]]);
             for peer in peers {
+                if !parts.pruner().is_some_and(|pruner| pruner.hides_losses([hub, peer])) {
+                    continue;
+                }
                 let Some(next) = self.steps.after_unseen_loss([hub, peer], &here.state) else { continue };
                 row.moves.push(StarMove {
                     centre: parts.centre_of(&next),
@@ -183,7 +180,9 @@ impl<'a> Rows<'a> {
             row.owed.extend(self.out.escapes().then_some(Owed { instance, is_deadline }));
             return;
         };
-        self.verify_delivery(parts, node, here.state[node], step);
+        if let Some(pruner) = parts.pruner() {
+            pruner.verify_step(steps.words(), node, here.state[node], step);
+        }
         let centre = parts.centre_of(&next);
         let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));
         // A further copy is owed only while its sender retransmits it.
@@ -219,10 +218,10 @@ impl<'a> Rows<'a> {
 
         // The step may take one of many equal orphans, and does not show how many a way would have to take.
         let word = here.state[node];
-        let flight = self.place(step).and_then(|place| parts.pruner()?.one_of_many(node, word, place));
+        let flight = self.place(step).and_then(|place| parts.pruner()?.one_of_many(steps.words(), node, word, place));
         let Some(flight) = flight else { return row.moves.push(taken) };
 
-        next[node] = with_flight(steps.words(), node, next[node], flight);
+        next[node] = steps.words().with_flight(node, next[node], flight);
         let centre = parts.centre_of(&next);
         let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));
         row.moves.push(StarMove { centre, part, is_way: false, ..taken.clone() });
@@ -240,16 +239,6 @@ impl<'a> Rows<'a> {
         })
     }
 
-    /// Shows the pruner each delivery between two nodes.
-    fn verify_delivery(&self, parts: &mut Parts<'_>, node: usize, word: Word, step: &Move<'_>) {
-        if step.kind == StepKind::Deliver
-            && let Some(message) = self.message(node, word, step)
-            && let Some(pruner) = parts.pruner()
-        {
-            pruner.verify_delivery(node, message, step);
-        }
-    }
-
     /// The other leaves that a step of a hub reaches: it sends to them, abandons a call to them, crashes or restarts.
     fn echoes(
         &mut self,
@@ -265,7 +254,7 @@ impl<'a> Rows<'a> {
         for leaf in (0..parts.leaves().len()).filter(|leaf| Some(*leaf) != here.leaf) {
             let node = parts.leaves()[leaf];
             let bundle = step.sends().find(|(to, _)| *to == node).map(|(_, it)| self.steps.graphs().bundle(node, it));
-            let abandoned = parts.pruner().map(|pruner| pruner.abandoned_by(hub, after, node));
+            let abandoned = parts.pruner().map(|pruner| pruner.abandoned_by(self.steps.words(), hub, after, node));
             let abandons = parts.pruner().zip(abandoned).is_some_and(|(pruner, calls)| pruner.needs_echo(calls));
             if bundle.is_none() && !abandons && !is_upheaval {
                 continue;

@@ -19,8 +19,8 @@ use smallvec::SmallVec;
 use super::answers::{Wait, can_recur};
 use super::bare::BareSteps;
 use super::wait_cycles::{WaitCycles, Waiting};
-use super::{Delivery, Move, Steps};
-use crate::behaviour::{AbandonedCalls, CallMessage, TaggedCalls};
+use super::{Calls, Delivery, Move, Steps};
+use crate::behaviour::CallMessage;
 use crate::cluster::rules::{message_of, with_message};
 use crate::system::{
     BareStep, BareSystem, FairInstance, PropertySet, Receipt, StepKind, Successors, Uncovered, Wipe, Word,
@@ -29,10 +29,10 @@ use crate::system::{
 type State = SmallVec<[Word; 16]>;
 type Visitor<'v> = &'v mut dyn FnMut(&BareStep, &[Word]);
 
-/// A cluster with [`TaggedCalls`] as a [`BareSystem`].
+/// A cluster with [`Calls`] as a [`BareSystem`].
 pub(crate) struct HeldCalls<'a> {
     steps: &'a Steps,
-    calls: &'a dyn TaggedCalls,
+    calls: Calls<'a>,
     /// It answers all that does not depend on calls.
     plain: BareSteps<'a>,
     /// The number of each node.
@@ -53,7 +53,7 @@ struct Divided {
 impl<'a> HeldCalls<'a> {
     /// Returns `None` unless the protocol has tagged calls, and keeps their promises in this environment.
     pub(crate) fn new(steps: &'a Steps) -> Option<Self> {
-        let calls = steps.graphs().behaviour().tagged_calls().filter(|_| steps.rules().may_rename_calls())?;
+        let calls = Calls::of(steps.graphs())?;
         let nodes = (0..steps.rules().node_count()).collect();
         Some(Self { steps, calls, plain: BareSteps::new(steps), nodes, cycles: RefCell::default() })
     }
@@ -83,7 +83,9 @@ impl<'a> HeldCalls<'a> {
             }
 
             let mut described = self.plain.describe(node, word, &step, instance, offered);
-            described.keeps_request = taken.is_some_and(|message| self.keeps_request(node, message, &step));
+            let is_handled = step.kind != StepKind::Drop && !step.kind.is_crash();
+            described.keeps_request =
+                is_handled && taken.is_some_and(|message| self.calls.is_held(node, message, &step));
             // Fairness does not demand the delivery of a message that is ignored.
             described.is_uncertain = offered.is_none() && step.delivery == Delivery::Ignored;
 
@@ -115,7 +117,7 @@ impl<'a> HeldCalls<'a> {
             let from = Waiting { node, timer, state: words.state_number(node, word) };
             let to = Waiting { state: self.without_abandoned(node, step.word), ..from };
             let is_call = self.sent_by(step).any(|(peer, sent)| {
-                awaited.contains(&peer) && self.call_of(peer, sent).is_some_and(|call| !call.is_answer)
+                awaited.contains(&peer) && self.calls.call_of(peer, sent).is_some_and(|call| !call.is_answer)
             });
             self.cycles.borrow_mut().add(from, to, is_call);
         }
@@ -161,18 +163,16 @@ impl<'a> HeldCalls<'a> {
     /// Keeps the messages of the open calls, and forgets the abandoned calls.
     fn divided(&self, state: &[Word]) -> Divided {
         let words = self.steps.words();
-        let graphs = self.steps.graphs();
         let mut divided = Divided { bare: State::from_slice(state), ..Divided::default() };
 
         for &node in &self.nodes {
             let mut held = Vec::new();
             for &flight in words.inbox(node, state[node]) {
                 let message = message_of(flight);
-                match self.call_of(node, message).filter(|call| call.tag.is_some()) {
+                match self.calls.call_of(node, message).filter(|call| call.tag.is_some()) {
                     None => divided.sends.push((node as u32, message)),
                     Some(call) if self.is_abandoned(state, node, message, call) => {
-                        let orphan = self.calls.orphaned(graphs.message(node, message).message);
-                        divided.orphans.push((node as u32, graphs.with_payload(node, message, orphan)));
+                        divided.orphans.push((node as u32, self.calls.orphaned(node, message)));
                     }
                     Some(_) => held.push(flight),
                 }
@@ -184,53 +184,21 @@ impl<'a> HeldCalls<'a> {
 
     /// The number of a node's state without its list of abandoned calls.
     fn without_abandoned(&self, node: usize, word: Word) -> u32 {
-        let words = self.steps.words();
-        let number = words.state_number(node, word);
-        let Some(listing) = words.state(node, word).actor_state() else { return number };
-
-        self.steps.graphs().with_actor_state(node, number, self.calls.without_abandoned(listing, &self.nodes))
-    }
-
-    fn call_of(&self, receiver: usize, message: u32) -> Option<CallMessage<'a>> {
-        self.calls.call_of(self.steps.graphs().message(receiver, message).message)
+        self.calls.without_abandoned(node, self.steps.words().state_number(node, word), &self.nodes)
     }
 
     /// Whether the caller no longer awaits the call of a message to `receiver`.
     fn is_abandoned(&self, state: &[Word], receiver: usize, message: u32, call: CallMessage<'_>) -> bool {
         let sender = self.steps.graphs().sender(receiver, message);
         let (caller, callee) = if call.is_answer { (receiver, sender) } else { (sender, receiver) };
-        let of_caller = self.steps.words().state(caller, state[caller]);
 
-        let abandoned = match of_caller.actor_state() {
-            Some(actor_state) => self.calls.abandoned(actor_state, callee),
-            None if of_caller.is_down() => AbandonedCalls::All,
-            None => AbandonedCalls::Nothing,
-        };
-        abandoned.contains(call)
-    }
-
-    /// Whether a step takes a request and does not answer it, so that the callee may keep the tag in its state.
-    fn keeps_request(&self, callee: usize, message: u32, step: &Move<'_>) -> bool {
-        let Some(request) = self.call_of(callee, message).filter(|call| !call.is_answer) else { return false };
-        let caller = self.steps.graphs().sender(callee, message);
-
-        let answer = Some(CallMessage { is_answer: true, ..request });
-        let is_answered = self.sent_by(step).any(|(to, sent)| to == caller && self.call_of(to, sent) == answer);
-        !is_answered && step.kind != StepKind::Drop && !step.kind.is_crash()
+        self.calls.abandoned(caller, self.steps.words().state_number(caller, state[caller]), callee).contains(call)
     }
 
     /// The receiver and the message of each send of a move.
     fn sent_by(&self, step: &Move<'_>) -> impl Iterator<Item = (usize, u32)> {
         let graphs = self.steps.graphs();
         step.sends().flat_map(move |(to, bundle)| graphs.bundle(to, bundle).iter().map(move |message| (to, *message)))
-    }
-
-    /// A node's word with one more message in flight.
-    fn with_flight(&self, node: usize, word: Word, message: u32) -> Word {
-        let words = self.steps.words();
-        let flights = [words.inbox(node, word), &[with_message(message, 0)]].concat();
-        let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
-        words.intern(node, words.state_number(node, word), inbox)
     }
 }
 
@@ -244,7 +212,7 @@ impl BareSystem for HeldCalls<'_> {
         if let Some((node, message)) = message {
             let node = node as usize;
             let mut state = State::from_slice(bare);
-            state[node] = self.with_flight(node, bare[node], message);
+            state[node] = self.steps.words().with_flight(node, bare[node], with_message(message, 0));
             return self.steps_of_node(&state, node, Some(message), visit);
         }
 

@@ -25,7 +25,8 @@
 //! | `wait_cycles` | whether a node repeats calls under one deadline |
 //! | `losses` | the losses that the assumption about resends excludes |
 //! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
-//! | `bare` | the steps for one message at a time |
+//! | `pruning` | states without the calls that no node awaits |
+//! | `bare`, `held` | the steps for one message at a time |
 //! | `shortcuts` | which rules have left out runs |
 
 mod answers;
@@ -39,6 +40,7 @@ mod labels;
 mod liveness;
 mod losses;
 mod moves;
+mod pruning;
 mod repeats;
 mod rows;
 mod shortcuts;
@@ -47,11 +49,14 @@ mod transitions;
 mod wait_cycles;
 mod wait_outcomes;
 
+use parking_lot::Mutex;
+
 pub(crate) use self::bare::BareSteps;
 pub(crate) use self::global::GlobalStep;
 pub(crate) use self::held::HeldCalls;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
+pub(crate) use self::pruning::{AbandonedIx, Calls, Inboxes, NoticedLosses, Pruner};
 pub(crate) use self::shortcuts::{Shortcut, TakenShortcuts};
 pub(crate) use self::transitions::Step;
 use self::wait_outcomes::WaitOutcomes;
@@ -71,12 +76,15 @@ pub(crate) struct Steps {
     shortcuts: TakenShortcuts,
     wait_outcomes: WaitOutcomes,
     known_waits: KnownWaits,
+    /// If its steps prune. Only one thread searches such a cluster.
+    pruner: Option<Mutex<Pruner>>,
 }
 
 impl Steps {
     pub(crate) fn new(judge: Judge) -> Self {
         Self {
             instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
+            pruner: Pruner::of_steps(judge.words()),
             judge,
             shortcuts: TakenShortcuts::default(),
             wait_outcomes: WaitOutcomes::default(),
@@ -110,6 +118,7 @@ impl Steps {
 
     /// Size of the tables of all layers in bytes, excluding heap memory owned by the values.
     pub(crate) fn table_bytes(&self) -> usize {
-        self.judge.bytes() + self.instances.iter().map(Table::bytes).sum::<usize>()
+        let of_pruner = self.pruner.as_ref().map_or(0, |pruner| pruner.lock().bytes());
+        self.judge.bytes() + self.instances.iter().map(Table::bytes).sum::<usize>() + of_pruner
     }
 }

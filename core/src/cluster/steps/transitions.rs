@@ -169,19 +169,20 @@ impl Steps {
         }
 
         // With any of these features, a step can do more to other nodes than send to them.
-        if self.rules().has_connections() || self.rules().has_timeouts() || self.rules().has_slots() {
-            self.edit_coupled(node, step, split, state, out);
-            return self.record(node, step, state, out);
+        let rules = self.rules();
+        if rules.has_connections() || rules.has_timeouts() || rules.has_slots() || self.pruner.is_some() {
+            return self.edit_coupled(node, step, split, state, out) && self.record(node, step, state, out);
         }
         self.apply_paid(node, step, split, state, out)
     }
 
-    /// Edits the words of the nodes for a step that may also close connections, replace messages or free timers.
+    /// Edits the words of the nodes for a step that may also close connections, replace messages, free timers or abandon calls.
+    /// Returns whether the step has a result.
     ///
     /// Several of these rules can change the same node. So they work on a copy of the words, and only the differences
     /// at the end become edits.
     #[cold]
-    fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) {
+    fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
         let words = self.words();
         let connections = Connections::of(self.words());
         let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
@@ -203,7 +204,13 @@ impl Steps {
         // After a drop or a restart, the state no longer shows that an answer may be lost. So the timers that wait for
         // it become ordinary ones now.
         self.free_timers_after(node, state[node], step, &mut next);
+
+        if !out.is_unpruned() && !self.prune_step(node, step, state, &mut next) {
+            out.abandon();
+            return false;
+        }
         edit_nodes(state, &next, out);
+        true
     }
 
     /// Applies a move that is possible and paid for, and that affects other nodes only by what it sends.

@@ -236,6 +236,18 @@ impl Words {
         self.nodes[node].inboxes.intern(inbox)
     }
 
+    /// The number of the inbox with these flights, which it sorts as far as they have no order.
+    pub(crate) fn number_flights(&self, node: usize, flights: Vec<u32>) -> u32 {
+        let inbox = self.rules().inbox().in_order(flights, |message| self.graphs().channel(node, message));
+        self.number_inbox(node, inbox)
+    }
+
+    /// The word of a node with one more flight in its inbox.
+    pub(crate) fn with_flight(&self, node: usize, word: Word, flight: u32) -> Word {
+        let flights = [self.inbox(node, word), &[flight]].concat();
+        self.word(node, self.state_number(node, word), self.number_flights(node, flights))
+    }
+
     /// The word for a state and an inbox as it is.
     pub(crate) fn intern(&self, node: usize, state: u32, inbox: Inbox) -> Word {
         self.nodes[node].words.intern((state, self.number_inbox(node, inbox)))

@@ -7,7 +7,7 @@
 //! A *leaf* is a client, and the *centre* is all servers. A *part* is the state of a leaf with its messages. A *member*
 //! of a set is a part with its *cost*, the faults that lead to it. Outside of tests, all guards are on.
 
-use crate::system::ForgettingRule;
+use crate::system::PruningRule;
 
 /// A condition without which the search would be unsound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,12 +48,12 @@ pub enum Guard {
     /// The way to a goal has only steps that a run can rely on.
     CertainWays,
     /// A rule for the messages that a state may lack.
-    Pruning(ForgettingRule),
+    Pruning(PruningRule),
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 24] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -71,11 +71,12 @@ impl Guard {
         Self::EndingDelays,
         Self::SymmetricHubs,
         Self::CertainWays,
-        Self::Pruning(ForgettingRule::Orphans),
-        Self::Pruning(ForgettingRule::AbandoningEchoes),
-        Self::Pruning(ForgettingRule::OwnCalls),
-        Self::Pruning(ForgettingRule::PromptAnswers),
-        Self::Pruning(ForgettingRule::LastingCrashes),
-        Self::Pruning(ForgettingRule::UnnoticedLosses),
+        Self::Pruning(PruningRule::Orphans),
+        Self::Pruning(PruningRule::AbandoningEchoes),
+        Self::Pruning(PruningRule::OwnCalls),
+        Self::Pruning(PruningRule::PromptAnswers),
+        Self::Pruning(PruningRule::LastingCrashes),
+        Self::Pruning(PruningRule::UnnoticedLosses),
+        Self::Pruning(PruningRule::NamedRestarts),
     ];
 }

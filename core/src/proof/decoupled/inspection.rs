@@ -31,7 +31,7 @@ pub struct Inspection {
     pub found: Vec<(usize, Path)>,
     /// The states of the system that the last round stands for, if it has finished and they are few enough to list.
     pub unfolded: Option<Vec<Box<[Word]>>>,
-    /// The given real states, without the messages and calls that the last round has forgotten.
+    /// The given real states, without the messages and calls that the last round has pruned.
     pub pruned: Vec<Box<[Word]>>,
     /// The positions of the budgets in a state.
     pub lanes: Vec<usize>,
@@ -43,8 +43,8 @@ pub struct Inspection {
     pub has_symmetric_hubs: bool,
     /// Whether it has widened a state.
     pub has_widened: bool,
-    /// Whether it has forgotten a call.
-    pub has_forgotten_calls: bool,
+    /// Whether it has pruned a call.
+    pub has_pruned_calls: bool,
     /// Whether the last round has allowed steps that the system may lack: free timers, or those that pruning adds.
     pub is_relaxed: bool,
 }
@@ -88,9 +88,9 @@ fn record_round(inspection: &mut Inspection, round: &mut StarRound<'_, '_>, free
     inspection.is_symmetric = !round.orbits.exchanges().is_empty();
     inspection.has_symmetric_hubs = round.orbits.exchanges().iter().any(|exchange| exchange.first_leaf().is_none());
     inspection.has_widened = round.graph.has_widened();
-    inspection.has_forgotten_calls = round.space.tables.star().forgetting().has_changed;
+    inspection.has_pruned_calls = round.space.tables.star().pruned().has_changed_runs();
     inspection.is_relaxed =
-        free_timeouts == FreeTimeouts::InDoubt || round.space.tables.star().forgetting().has_further_runs;
+        free_timeouts == FreeTimeouts::InDoubt || round.space.tables.star().pruned().has_further_runs;
     inspection.unfolded = unfold(round);
 }
 

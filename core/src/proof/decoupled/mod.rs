@@ -71,10 +71,9 @@
 //! 6. One rule is not local: a [timeout](crate::cluster#timeouts) is free if no answer can come. A round first assumes
 //!    that one can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs
 //!    another leaf, which can only add states. A proof also says whether a timer may stay set on a fair loop.
-//! 7. A state forgets the calls that a node has abandoned, and the messages to a node that is down for good. That keeps
-//!    every run, up to the names of calls: `cluster::star::pruning` has the argument. If a call needs its name, the next
-//!    round forgets only what the model selects. If a finding does not replay, or a leaf passes its bound on abandoned
-//!    calls, the next round forgets nothing.
+//! 7. A state lacks the calls that a node has abandoned, and the messages to a node that is down for good. That keeps
+//!    every run, up to the names of calls: `cluster::steps::pruning` has the argument. If a finding does not replay, the
+//!    next round prunes nothing.
 //! 8. The centre has all that the assumptions read: the history, its own nodes, and their reading of each leaf. So 1
 //!    holds for blocked steps too, and a step that changes such a reading is a branch. Fairness requires no blocked
 //!    step.

@@ -15,7 +15,7 @@
 //! ```
 //!
 //! [`Guesses`] lists what a round can refute. A repeated round knows more conflicts, or has fewer exchanges, fewer
-//! diagrams, narrower states or freer timeouts than before, or it changes whether calls are forgotten.
+//! diagrams, narrower states or freer timeouts than before, or it changes whether calls are pruned.
 
 use super::ends::{decide_deadlocks_and_liveness, examine_waits};
 use super::guards::Guard;
@@ -24,7 +24,7 @@ use super::space::StarSpace;
 use super::tables::{RoundStop, StarTables};
 use crate::engine::StopReason;
 use crate::proof::{Ledger, Obstacle, Stage};
-use crate::system::{Conflict, Explain, FreeTimeouts, PropertySet, Pruning, ShowsIn, StarSystem};
+use crate::system::{Conflict, Explain, FreeTimeouts, PropertySet, Pruning, PruningGuess, ShowsIn, StarSystem};
 
 /// Lets a test look at a round that has expanded all its states and verified its symmetry.
 type Inspector<'i> = dyn FnMut(&mut StarRound<'_, '_>, FreeTimeouts) + 'i;
@@ -37,9 +37,9 @@ struct Guesses {
     free_timeouts: FreeTimeouts,
     /// The pairs of nodes that are not exchanged. All other pairs that the system offers are guessed to be symmetric.
     apart: Vec<[usize; 2]>,
-    /// How the star is [pruned](StarSystem::prune), if it is.
-    pruning: Option<Pruning>,
-    /// The properties that need a round in which nodes keep their abandoned calls. If it is empty, they forget them.
+    /// How the star is [pruned](StarSystem::prune).
+    pruning: Pruning,
+    /// The properties that need a round in which nodes keep their abandoned calls. If it is empty, those are pruned.
     doubted: PropertySet,
     /// The properties with a decision diagram that a call of their condition has contradicted.
     misdrawn: PropertySet,
@@ -88,7 +88,7 @@ pub(super) fn prove(
         conflicts: Vec::new(),
         free_timeouts: FreeTimeouts::Never,
         apart: Vec::new(),
-        pruning: Some(Pruning::FIRST),
+        pruning: Pruning::first(if let Some(Guard::Pruning(rule)) = disabled_guard { Some(rule) } else { None }),
         doubted: PropertySet::EMPTY,
         misdrawn: PropertySet::EMPTY,
         widens: true,
@@ -125,12 +125,12 @@ pub(super) fn prove(
             // A guess was wrong.
             Err(RoundStop::Conflict(conflict)) => {
                 guesses.conflicts.push(conflict);
-                // Whether an answer needs another leaf, and which calls are pruned, depends on which nodes are leaves.
-                guesses.pruning = Some(Pruning::FIRST);
+                // Whether an answer needs another leaf depends on which nodes are leaves.
                 guesses.free_timeouts = FreeTimeouts::Never;
             }
             Err(RoundStop::WrongDiagram(property_ix)) => guesses.misdrawn = guesses.misdrawn.with(property_ix),
-            Err(RoundStop::WrongPruning(guess)) => guesses.pruning = guesses.pruning.and_then(|it| it.without(guess)),
+            Err(RoundStop::WrongPruning(PruningGuess::Unnamed(link))) => guesses.pruning.named_links.push(link),
+            Err(RoundStop::WrongPruning(PruningGuess::FewOrphans(_))) => guesses.pruning.counts_orphans = false,
             Err(RoundStop::Doubt(doubted)) => guesses.doubted = doubted,
             Err(RoundStop::Asymmetry(pair)) => guesses.apart.push(pair),
             Err(RoundStop::EndlessWait) => guesses.free_timeouts = FreeTimeouts::InDoubt,
@@ -138,7 +138,7 @@ pub(super) fn prove(
     }
 }
 
-/// Builds the star for the next round. It forgets abandoned calls, unless a property is in doubt because of that.
+/// Builds the star for the next round. It prunes abandoned calls, unless a property is in doubt because of that.
 fn next_star<'s>(
     system: &'s dyn Explain,
     guesses: &mut Guesses,
@@ -147,10 +147,7 @@ fn next_star<'s>(
     let mut star = star_without_initial_conflict(system, &mut guesses.conflicts)?;
 
     if guesses.doubted.is_empty() {
-        if let Some(pruning) = guesses.pruning {
-            star.prune(pruning, if let Some(Guard::Pruning(rule)) = disabled_guard { Some(rule) } else { None });
-        }
-        star.forget_calls();
+        star.prune(&guesses.pruning);
     }
 
     if disabled_guard == Some(Guard::AssumedReadings) {

@@ -24,7 +24,7 @@
 use std::collections::VecDeque;
 
 use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::FxBuildHasher;
 
 use super::sets::SetMember;
 use super::space::{LeafStep, StarSpace};
@@ -33,18 +33,7 @@ use super::tables::{RoundStop, StarTables};
 use super::widening::widened_leaf;
 use crate::engine::Path;
 use crate::proof::replay::Replay;
-use crate::system::{
-    Budgets, Centre, Exchange, Explain, FairInstance, FairInstances, Part, PropertySet, StepKind, Successors, Word,
-    fair_instances,
-};
-use crate::trace::settled;
-
-/// A run continues for at most so many steps in search of its ending.
-const ENDING_STEPS_MAX: usize = 2_000;
-/// It also gives up after it has returned to an earlier state so many times.
-const LOOPS_MAX: usize = 8;
-/// At most so many forgotten messages arrive between two waypoints.
-const FORGOTTEN_MAX: usize = 64;
+use crate::system::{Budgets, Centre, Exchange, Part};
 
 /// Where a run must end: with one step out of a combination. If the combination itself is the end, nothing changes in
 /// that step.
@@ -76,11 +65,6 @@ impl Waypoint {
         }
 
         Self { centre, parts: leaf_steps.iter().map(|leaf_step| leaf_step.after.part).collect(), cost }
-    }
-
-    /// Whether a real state with this centre and these parts is the waypoint.
-    fn is_at(&self, centre: Centre, parts: &[Part]) -> bool {
-        self.centre == centre && self.parts == parts
     }
 }
 
@@ -141,13 +125,15 @@ pub(super) fn run_to(
         }
     }
 
-    for waypoint in backtrace.waypoints.iter().rev() {
-        if !advance_to(&mut space.tables, &mut real, waypoint) {
-            return Ok(None);
-        }
-    }
+    let mut divide = |state: &[_]| {
+        let (centre, parts, left) = space.tables.star().divide(state);
+        ((centre, parts), left)
+    };
+    let mut waypoints = backtrace.waypoints.into_iter().rev();
+    let is_real =
+        waypoints.all(|Waypoint { centre, parts, cost }| real.advance_to(&(centre, parts), cost, &mut divide));
 
-    Ok(Some(real.into_path()))
+    Ok(is_real.then(|| real.into_path()))
 }
 
 impl Backtrace {
@@ -268,113 +254,4 @@ impl Backtrace {
             member = before;
         }
     }
-}
-
-/// Takes real steps to a waypoint, unless the run is there already. Returns whether it is there afterwards.
-fn advance_to(tables: &mut StarTables<'_, '_>, real: &mut Replay<'_>, waypoint: &Waypoint) -> bool {
-    for _ in 0..=FORGOTTEN_MAX {
-        let (centre, parts, _) = tables.star().divide(real.state());
-        if waypoint.is_at(centre, &parts) {
-            return true;
-        }
-
-        let Some(index) = step_towards(tables, real.state(), waypoint) else { return false };
-        if real.take(index).is_none() {
-            return false;
-        }
-    }
-
-    false
-}
-
-/// The index of a real step to a waypoint. It prefers one that spends no more than planned, since later steps may need
-/// the rest.
-///
-/// If there is none, it is the delivery of a message that the star has forgotten. That may hold up a tick, or keep a
-/// tag in use.
-fn step_towards(tables: &mut StarTables<'_, '_>, here: &[Word], waypoint: &Waypoint) -> Option<usize> {
-    let (centre, parts, left) = tables.star().divide(here);
-    let mut successors = Successors::default();
-    tables.system().successors(here, &mut successors);
-
-    let mut fitting = Vec::new();
-    let mut forgotten = None;
-    for (index, successor) in successors.iter().enumerate() {
-        let mut next = here.to_vec();
-        successor.apply(&mut next);
-
-        let (next_centre, next_parts, next_left) = tables.star().divide(&next);
-        if waypoint.is_at(next_centre, &next_parts) {
-            let costs_more = !waypoint.cost.affords(left.beyond(next_left));
-            fitting.push((costs_more, index));
-        } else if successor.kind == StepKind::Deliver && next_centre == centre && next_parts == parts {
-            forgotten.get_or_insert(index);
-        }
-    }
-
-    fitting.into_iter().min().map(|(_, index)| index).or(forgotten)
-}
-
-/// Continues a real run until it is a counterexample to a deadlock or liveness property: it ends in a deadlock, a trap
-/// or a fair loop without the goal. Returns `None` if it finds no such ending within its limits.
-///
-/// The [choice of steps](choose_step) is only a guess. Whether the run is a counterexample is decided by [`settled`],
-/// at the start, in each state that repeats, and where only faults and optional steps remain.
-pub(super) fn with_ending(system: &dyn Explain, mut path: Path, property_ix: usize) -> Option<Path> {
-    let first = path.steps.len();
-    let mut successors = Successors::default();
-    let mut instances = FairInstances::default();
-    let mut last_taken_at = FxHashMap::default();
-    let mut loop_count = 0;
-
-    for at in first..first + ENDING_STEPS_MAX {
-        let here = path.states[at].clone();
-        system.successors(&here, &mut successors);
-
-        let is_loop = path.states[first..at].contains(&here);
-        let may_end = at == first || is_loop || !successors.goes_on();
-        if may_end && let Some(counterexample) = settled(system, &path, property_ix) {
-            return Some(counterexample);
-        }
-        loop_count += usize::from(is_loop);
-
-        fair_instances(system, &here, &mut instances);
-        let (index, next) = choose_step(system, property_ix, &here, &successors, &instances, &last_taken_at)?;
-        if loop_count >= LOOPS_MAX {
-            return None;
-        }
-
-        last_taken_at.insert(instances.taken_by[index], at);
-        path.states.push(next);
-        path.steps.push(index);
-    }
-
-    None
-}
-
-/// Chooses the next step of a run that should be fair and miss the goal of a property. Returns its index and the state
-/// after it, or `None` if only faults and optional steps are enabled.
-///
-/// A step that misses the goal comes first. Among those, fairness favours the instance (a certain message, timer or
-/// choice) that was never taken, and then the one whose position in `last_taken_at` is the earliest.
-fn choose_step(
-    system: &dyn Explain,
-    property_ix: usize,
-    here: &[Word],
-    successors: &Successors,
-    instances: &FairInstances,
-    last_taken_at: &FxHashMap<FairInstance, usize>,
-) -> Option<(usize, Box<[Word]>)> {
-    let mut ranked = Vec::new();
-    for (index, successor) in successors.iter().enumerate().filter(|(_, successor)| successor.is_onward()) {
-        let mut next = Box::<[Word]>::from(here);
-        successor.apply(&mut next);
-
-        let has_goal = system.findings(&next, PropertySet::EMPTY.with(property_ix)).is_empty();
-        let taken_at = last_taken_at.get(&instances.taken_by[index]).copied();
-        ranked.push((has_goal, taken_at, index, next));
-    }
-
-    let (_, _, index, next) = ranked.into_iter().min()?;
-    Some((index, next))
 }

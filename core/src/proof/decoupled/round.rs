@@ -26,7 +26,7 @@ use super::space::{Branch, Mover, StarSpace, StarState};
 use super::stored::{EDGE_BYTES, StarStateIx, StoredGraph};
 use super::tables::RoundStop;
 use crate::engine::Path;
-use crate::system::{Budgets, Echo, Explain, Forgetting, PropertySet, ShowsIn};
+use crate::system::{Budgets, Echo, Explain, PropertySet, ShowsIn};
 use crate::trace::settled;
 
 /// A round replays at most this many findings of one property.
@@ -92,16 +92,10 @@ impl<'r, 'a> StarRound<'r, 'a> {
         self.space.tables.open().filter(|property_ix| self.replay_counts[property_ix] > 0)
     }
 
-    /// The open properties that need another round, in which leaves do not forget the calls that they have abandoned.
-    ///
-    /// Forgetting keeps every run, but can rename later calls. So it may be why a finding has not replayed. If a leaf
-    /// has passed its bound on such calls, what the bound cuts depends on these names, and no proof is safe.
+    /// The open properties that need another round without pruning. That keeps every run, but can rename later calls. So
+    /// it may be why a finding has not replayed.
     pub(super) fn doubted(&mut self) -> PropertySet {
-        match self.space.tables.star().forgetting() {
-            Forgetting { has_changed: false, .. } => PropertySet::EMPTY,
-            Forgetting { is_at_bound: true, .. } => self.space.tables.open(),
-            Forgetting { is_at_bound: false, .. } => self.unconfirmed(),
-        }
+        if self.space.tables.star().pruned().has_changed_runs() { self.unconfirmed() } else { PropertySet::EMPTY }
     }
 
     /// Verifies the symmetry of a complete round, and clears the open properties that are neither `undecided` nor in
@@ -112,7 +106,7 @@ impl<'r, 'a> StarRound<'r, 'a> {
         }
         self.space.tables.verify_symmetry()?;
 
-        let unproved = undecided.union(self.unconfirmed()).union(self.doubted());
+        let unproved = undecided.union(self.unconfirmed());
         self.space.tables.clear(self.space.tables.open().without(unproved))
     }
 

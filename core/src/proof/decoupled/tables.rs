@@ -25,8 +25,8 @@ use crate::engine::{Path, StopReason};
 use crate::proof::{Ledger, Stage};
 use crate::store::grown;
 use crate::system::{
-    Budgets, Centre, ConditionVerifier, Conflict, Echo, Exchange, Explain, FairInstance, FreeTimeouts, Part,
-    PropertySet, PruningGuess, StarMove, StarRow, StarSystem,
+    Budgets, Centre, ConditionVerifier, Conflict, Echo, Exchange, Explain, FairInstance, FairnessOverride,
+    FreeTimeouts, Part, PropertySet, PruningGuess, StarMove, StarRow, StarSystem,
 };
 
 /// The work between two reports, in steps of the full search.
@@ -54,7 +54,7 @@ pub(super) enum RoundStop {
     /// A wait may last forever, so its timeout may be free.
     EndlessWait,
     /// These properties need a round in which leaves keep their abandoned calls. That round stops with the empty set
-    /// once they are all closed, so that the next one forgets calls again.
+    /// once they are all closed, so that the next one prunes again.
     Doubt(PropertySet),
     /// The star must be [pruned](StarSystem::prune) without this guess.
     WrongPruning(PruningGuess),
@@ -222,9 +222,14 @@ impl<'r, 'a> StarTables<'r, 'a> {
         Ok(row)
     }
 
+    /// How the check changes the fairness that each property declares.
+    pub(super) fn fairness(&self) -> FairnessOverride {
+        self.ledger.fairness()
+    }
+
     /// Verifies the guesses of a pruned star, for all that it has computed.
     pub(super) fn verify_pruning(&mut self) -> Result<(), RoundStop> {
-        self.star.forgetting().refuted.map_or(Ok(()), |guess| Err(RoundStop::WrongPruning(guess)))
+        self.star.pruned().refuted.map_or(Ok(()), |guess| Err(RoundStop::WrongPruning(guess)))
     }
 
     /// Counts the memory and the work of a new row, with all calls of the model that are not yet counted.

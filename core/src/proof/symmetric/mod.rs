@@ -14,6 +14,9 @@
 //! 2      1 and 2                 nothing differs: its verdicts count
 //! ```
 //!
+//! Calls have names too. In a model with tagged calls, the steps of the quotient also *prune* those that no node awaits. That
+//! needs no exchange, and is guessed and verified in the same rounds. It ends if it merges too few states.
+//!
 //! # Why "holds" is sound
 //!
 //! 1. *The images of a run are runs.* A round counts only if the quotient [confirms](crate::system::Confirmation) its
@@ -22,12 +25,16 @@
 //!    over the steps, each reachable state is an image of a visited one.
 //! 2. *An image has the same findings.* The quotient evaluates each property and each assumption in the images too.
 //! 3. *Only reachability is needed.* Invariants, step properties, witnesses, deadlocks and `always_possible` ask which
-//!    states can be reached. Fairness is owed to a node by its name, so the search leaves out the other liveness properties.
+//!    states can be reached. Fairness is owed to a node by its name, so the other liveness properties need a round without
+//!    exchanges. The search runs that only if it prunes, and only for weak fairness.
 //! 4. *No discarded run is open.* The rules of a cluster discard some runs, and [further searches](crate::settle) recover
 //!    them. Those read what the plain system has recorded, have no symmetry, and get a quota by the size of the plain search.
 //!    So this search gives up each property that would need one, and the plain search decides it as if this one had not run.
+//! 5. *Pruning keeps every run,* up to the names of calls: `cluster::steps::pruning` has the argument. No property of such a
+//!    round reads the messages in flight.
 //!
-//! A finding counts only after the same confirmation, and only if the plain system has its path, state by state.
+//! A finding counts only after the same confirmation, and only if the plain system has its path, state by state. If that
+//! fails after pruning, the next round prunes nothing.
 //!
 //! The harness of the reductions compares the search with the plain one on random protocols, some of which are symmetric
 //! except in one place. `python/tests/test_symmetric.py` does so with stores, time and faults.

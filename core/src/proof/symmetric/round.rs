@@ -13,14 +13,19 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use parking_lot::Mutex;
 
+use super::prover::{Guesses, pruning_outcome};
 use crate::cancel::Region;
 use crate::engine::{Decisions, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::proof::{Ledger, Stage};
 use crate::running::PanicHandling;
-use crate::system::{Caveat, Explain, Preserved, SymmetryVerifier};
+use crate::system::{Caveat, Explain, Preserved, PruningGuess, SymmetryVerifier};
 
 /// The work of a step and the choice of its representative, in steps of the plain system.
 const STEP_WORK: u64 = 3;
+/// After so many steps, a round tests whether pruning is worth its slower steps.
+const TRIAL_STEPS: u64 = 1 << 15;
+/// It is if it changes something once in so many steps.
+const STEPS_PER_CHANGE_MAX: u64 = 16;
 
 /// Why a round has no verdicts.
 pub(super) enum RoundEnd {
@@ -33,6 +38,10 @@ pub(super) enum RoundEnd {
     Refuted([usize; 2]),
     /// Something else differs from one of its images, such as the result of a condition.
     Unconfirmed,
+    /// The calls between these nodes cannot be pruned.
+    NeedsNames([usize; 2]),
+    /// Pruning merges too few states.
+    LittlePruned,
 }
 
 impl From<StopReason> for RoundEnd {
@@ -41,14 +50,14 @@ impl From<StopReason> for RoundEnd {
     }
 }
 
-/// Searches the quotient by these exchanges until its end or its first violation.
+/// Searches the quotient of these guesses until its end or its first violation.
 ///
 /// # Errors
-/// Unless the search has confirmed its symmetry.
+/// Unless the search has confirmed them.
 pub(super) fn search(
     ledger: &mut Ledger<'_>,
     quotient: &dyn Explain,
-    pairs: &[[usize; 2]],
+    guesses: &Guesses,
 ) -> Result<Decisions, RoundEnd> {
     let settings = Settings {
         threads: 1,
@@ -58,7 +67,15 @@ pub(super) fn search(
         ..Settings::default()
     };
     let verifier = quotient.internals().verifiers.symmetry_verifier(Preserved::Steps).expect("it is a cluster");
-    let mut round = Round { ledger, quotient, pairs, verifier, generated: 0, code_work: 0 };
+    let mut round = Round {
+        ledger,
+        quotient,
+        pairs: &guesses.pairs,
+        verifier,
+        generated: 0,
+        code_work: 0,
+        is_on_trial: guesses.pruning.is_some(),
+    };
 
     let decisions = std::thread::scope(|scope| {
         let (report_sender, reports) = channel();
@@ -83,8 +100,12 @@ pub(super) fn search(
 
     // A limit on time or a signal may have cut the search, and the supervisor then says so.
     round.pay(&Report::of(decisions.statistics(), 0))?;
-    if decisions.searches().iter().any(|search| search.unsound.is_some()) {
+    let is_unsound = decisions.searches().iter().any(|search| search.unsound.is_some());
+    // Testing the pruned reads calls the model, and the search has not confirmed the symmetry of those calls.
+    if is_unsound || guesses.pruning.is_some() {
         round.verify()?;
+    }
+    if is_unsound {
         return Err(RoundEnd::Unconfirmed);
     }
     if decisions.searches().iter().any(|search| search.has_presumed_answer || search.may_starve) {
@@ -146,6 +167,8 @@ struct Round<'r, 'a> {
     generated: u64,
     /// The work of the model's code that is paid for.
     code_work: u64,
+    /// Whether it prunes, and has yet to test what that gains.
+    is_on_trial: bool,
 }
 
 impl Round<'_, '_> {
@@ -160,6 +183,7 @@ impl Round<'_, '_> {
                 return Err(RoundEnd::DiscardedRuns);
             }
 
+            self.end_trial(report.generated)?;
             self.pay(&report)?;
             // If the search has panicked, the caller learns that from its thread.
             let _ = replies.send(());
@@ -167,8 +191,28 @@ impl Round<'_, '_> {
         Ok(())
     }
 
-    /// Verifies the calls that the search has made since the last time.
+    /// Ends the round if pruning has changed little in its first steps.
+    fn end_trial(&mut self, step_count: u64) -> Result<(), RoundEnd> {
+        if !self.is_on_trial || step_count < TRIAL_STEPS {
+            return Ok(());
+        }
+        self.is_on_trial = false;
+
+        let is_worth_it = pruning_outcome(self.quotient).change_count >= step_count / STEPS_PER_CHANGE_MAX;
+        if is_worth_it { Ok(()) } else { Err(RoundEnd::LittlePruned) }
+    }
+
+    /// Verifies the steps and the calls that the search has made since the last time.
     fn verify(&mut self) -> Result<(), RoundEnd> {
+        if let Some(PruningGuess::Unnamed(link) | PruningGuess::FewOrphans(link)) =
+            pruning_outcome(self.quotient).refuted
+        {
+            return Err(RoundEnd::NeedsNames(link));
+        }
+        if self.pairs.is_empty() {
+            return Ok(());
+        }
+
         match self.ledger.verify(&mut *self.verifier, self.pairs)? {
             Some(pair) => Err(RoundEnd::Refuted(pair)),
             None => Ok(()),

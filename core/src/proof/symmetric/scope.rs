@@ -2,9 +2,9 @@
 //!
 //! The search takes the steps of the real cluster, so it has every fault and every kind of time. Take three clients with
 //! drifting clocks. It decides "at most one client holds the lease", and leaves "each client gets it" to the plain search,
-//! because that assumes fairness.
+//! because that assumes fairness. Only if they abandon calls does it decide that too, in a round without exchanges.
 
-use super::prover::{guessed_exchanges, prove};
+use super::prover::{Guesses, assuming_fairness, prove};
 use crate::engine::{Method, StopReason};
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
@@ -14,7 +14,11 @@ pub(in crate::proof) struct Symmetric;
 
 impl Reduction for Symmetric {
     fn card(&self) -> ReductionCard {
-        ReductionCard { method: Method::Symmetric, consumes_no_ops: false, scope: "properties that assume no fairness" }
+        ReductionCard {
+            method: Method::Symmetric,
+            consumes_no_ops: false,
+            scope: "properties that assume no fairness, and weakly fair ones where calls are abandoned",
+        }
     }
 
     fn supports(&self, feature: Feature) -> bool {
@@ -34,8 +38,9 @@ impl Reduction for Symmetric {
         }
     }
 
-    fn accepts(&self, system: &dyn Explain, _: FairnessOverride) -> Result<PropertySet, Obstacle> {
-        if guessed_exchanges(system).is_empty() {
+    fn accepts(&self, system: &dyn Explain, overrides: FairnessOverride) -> Result<PropertySet, Obstacle> {
+        let Guesses { pairs, pruning } = Guesses::first(system);
+        if pairs.is_empty() && pruning.is_none() {
             return Err(Obstacle::NoSymmetry);
         }
         if !system.internals().log.shortcuts().finer_ticks_ms.is_empty() {
@@ -43,7 +48,10 @@ impl Reduction for Symmetric {
         }
 
         let cards = system.properties();
-        Ok(PropertySet::of(cards.len(), |ix| !cards[ix].kind.assumes_fairness()))
+        let is_strong =
+            |ix: usize| overrides.over(cards[ix].fairness).at_most_weak() != overrides.over(cards[ix].fairness);
+        let left_out = assuming_fairness(system).filter(|ix| pruning.is_none() || is_strong(ix));
+        Ok(PropertySet::of(cards.len(), |ix| !left_out.contains(ix)))
     }
 
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {

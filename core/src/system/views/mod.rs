@@ -13,6 +13,7 @@
 //! |---|---|
 //! | `feature` | what the system has that a reduction must support |
 //! | `budgets` | how many faults are left, in one integer |
+//! | `pruning` | which abandoned calls a search may leave out |
 //! | `diagram` | what a condition gives for all combinations of the clients |
 //! | `symmetry`, `conditions` | whether the model's handlers, and its conditions, treat two nodes alike |
 
@@ -22,6 +23,7 @@ mod conditions;
 mod diagram;
 mod feature;
 mod nodes;
+mod pruning;
 mod star;
 mod symmetry;
 
@@ -31,8 +33,6 @@ pub use conditions::{ConditionVerifier, Verification};
 pub use diagram::{Diagram, Vertex};
 pub use feature::Feature;
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
-pub use star::{
-    Centre, Conflict, Dependence, Echo, Exchange, Forgetting, ForgettingRule, FreeTimeouts, Owed, Part, Pruning,
-    PruningGuess, StarMove, StarRow, StarSystem,
-};
+pub use pruning::{Pruned, Pruning, PruningGuess, PruningRule};
+pub use star::{Centre, Conflict, Dependence, Echo, Exchange, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
 pub use symmetry::{Irregular, Preserved, SymmetryVerifier, Unverified, VerifierPoll};

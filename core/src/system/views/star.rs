@@ -25,7 +25,7 @@
 //! If one client sent a message to the other, the system would be no star with this centre. That is a *conflict*, and
 //! the search needs another centre.
 
-use crate::system::{Budgets, Diagram, FairInstance, Word};
+use crate::system::{Budgets, Diagram, FairInstance, Pruned, Pruning, Word};
 
 /// The number of a centre: its nodes, the messages between them, the history, and what the assumptions read of each
 /// leaf.
@@ -110,75 +110,6 @@ pub enum FreeTimeouts {
     InDoubt,
 }
 
-/// What has happened to the parts since they [forget calls](StarSystem::forget_calls).
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Forgetting {
-    /// Whether forgetting has changed any part.
-    pub(crate) has_changed: bool,
-    /// Whether it has allowed steps that the real system may lack.
-    pub(crate) has_further_runs: bool,
-    /// Whether a leaf has passed its bound on abandoned calls. What that cuts depends on the names of the calls.
-    pub(crate) is_at_bound: bool,
-    /// The guess of [`Pruning`] that is wrong, if one is. The rows of the star are then void.
-    pub(crate) refuted: Option<PruningGuess>,
-}
-
-/// What a star guesses if it is [pruned](StarSystem::prune). Each guess is verified.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PruningGuess {
-    /// No call between a hub and a leaf needs its tag.
-    UntaggedLeaves,
-    /// No call between two hubs does.
-    UntaggedHubs,
-    /// Only few abandoned requests are in flight together.
-    FewOrphans,
-    /// No leaf calls itself.
-    NoOwnCalls,
-}
-
-/// The guesses that a star makes beside [`PruningGuess::UntaggedLeaves`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pruning {
-    /// Whether the calls between hubs are pruned too.
-    pub(crate) between_hubs: bool,
-    /// Whether equal abandoned requests are counted. Otherwise two stand for any larger number.
-    pub(crate) counts_orphans: bool,
-    /// Whether a leaf forgets that it has restarted, if only its calls could tell.
-    pub(crate) forgets_restarts: bool,
-}
-
-impl Pruning {
-    /// With all guesses.
-    pub(crate) const FIRST: Self = Self { between_hubs: true, counts_orphans: true, forgets_restarts: true };
-
-    /// The same without a guess. `None` if nothing can be pruned.
-    pub(crate) fn without(self, refuted: PruningGuess) -> Option<Self> {
-        match refuted {
-            PruningGuess::UntaggedLeaves => None,
-            PruningGuess::UntaggedHubs => Some(Self { between_hubs: false, ..self }),
-            PruningGuess::FewOrphans => Some(Self { counts_orphans: false, ..self }),
-            PruningGuess::NoOwnCalls => Some(Self { forgets_restarts: false, ..self }),
-        }
-    }
-}
-
-/// A rule without which [pruning](StarSystem::prune) would be unsound. Only tests switch one off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ForgettingRule {
-    /// The request of an abandoned call stays in flight.
-    Orphans,
-    /// A hub that abandons a call reaches the leaf that it has called.
-    AbandoningEchoes,
-    /// An echo changes a part only for the calls of its own hub.
-    OwnCalls,
-    /// Each request is answered in the step that takes it.
-    PromptAnswers,
-    /// Messages to a node that is down are dropped only if it cannot restart.
-    LastingCrashes,
-    /// A message that is dropped could be lost, and a node can notice that.
-    UnnoticedLosses,
-}
-
 /// The swap of two neighbours, which also renames them in the centre and in all parts. The result is an *image*.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Exchange {
@@ -237,16 +168,12 @@ pub trait StarSystem {
     // ---- States
 
     /// From now on, the centre and the parts lack all abandoned calls, and the messages to nodes that are down for good, as far
-    /// as the environment allows. They then have every run of the real ones, unless a guess is [refuted](Forgetting). They may
+    /// as the environment allows. They then have every run of the real ones, unless a guess is [refuted](Pruned). They may
     /// have further runs, and a later call may have another name, so the runs need not replay.
-    fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>);
+    fn prune(&mut self, pruning: &Pruning);
 
-    /// Like [`prune`](Self::prune), for those calls of leaves that the model selects one by one. That removes less, and
-    /// also works where calls need their tags. It does nothing if calls are pruned already.
-    fn forget_calls(&mut self);
-
-    /// What [forgetting calls](Self::forget_calls) has done so far.
-    fn forgetting(&mut self) -> Forgetting;
+    /// What [pruning](Self::prune) has done so far.
+    fn pruned(&mut self) -> Pruned;
 
     /// For each count of [`Budgets`], the position of its word in a state of the real system.
     fn lanes(&self) -> &[usize];

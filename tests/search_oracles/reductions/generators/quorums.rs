@@ -121,15 +121,12 @@ impl Client {
     }
 
     fn write(self) -> Term {
-        let mut tasks = vec![("restarts", Term::Int(self.restarts))];
+        let mut tasks = Vec::from_iter((self.restarts > 0).then_some(("restarts", Term::Int(self.restarts))));
         tasks.extend((!self.abandoned.is_empty()).then(|| ("abandoned", Term::set(self.abandoned))));
 
-        Term::record([
-            ("phase", Term::Int(self.phase)),
-            ("value", Term::Int(self.value)),
-            ("awaited", Term::set(self.awaited)),
-            ("~tasks", Term::record(tasks)),
-        ])
+        let fields =
+            [("phase", Term::Int(self.phase)), ("value", Term::Int(self.value)), ("awaited", Term::set(self.awaited))];
+        Term::record(fields.into_iter().chain((!tasks.is_empty()).then(|| ("~tasks", Term::record(tasks)))))
     }
 }
 
@@ -140,12 +137,13 @@ impl Quorums {
             dice.pick(&[(1, 2, 2), (1, 2, 2), (1, 3, 3), (2, 2, 2), (2, 2, 2), (2, 3, 2), (2, 3, 1), (2, 1, 1)]);
 
         let properties = classes().map(|it| json!({ "name": it.name, "kind": it.kind, "reads": ["phase", "value"] }));
-        let connection = (seed % 8 == 7).then(|| json!({ "between": ["server", "client"], "notice": CLOSED }));
+        let connection = (seed % 4 == 3).then(|| json!({ "between": ["server", "client"], "notice": CLOSED }));
         let description = json!({
             "params": [{ "name": "seed", "default": 0, "max": i64::MAX }, { "name": "reuses", "default": false }],
             "roles": [{ "name": "server", "count": server_count }, { "name": "client", "count": client_count }],
             "connections": Vec::from_iter(connection),
             "counts_restarts": ["client"],
+            "restarts_name_only_calls": !seed.is_multiple_of(3),
             "properties": Vec::from_iter(properties),
         });
 
@@ -277,10 +275,8 @@ fn server(value: i64, held: Term) -> Term {
 }
 
 fn message(name: &'static str, tag: &Term, restarts: &Term, value: i64) -> Term {
-    Term::record([(
-        name,
-        Term::record([("await", tag.clone()), ("~id", restarts.clone()), ("value", Term::Int(value))]),
-    )])
+    let stamp = (number(restarts) > 0).then(|| ("~id", restarts.clone()));
+    Term::record([(name, Term::record([("await", tag.clone()), ("value", Term::Int(value))].into_iter().chain(stamp)))])
 }
 
 fn call(server: usize, tag: &Term) -> Term {

@@ -28,10 +28,6 @@ pub(super) enum Call {
         facts: Name,
         readers: u32,
     },
-    Forget {
-        state: Name,
-        message: Name,
-    },
 }
 
 /// The result of a call. Values have their numbers in the behaviour.
@@ -83,16 +79,8 @@ impl Call {
         }
     }
 
-    pub(super) fn of_query(names: &mut Names<'_>, query: Query) -> Self {
-        match query {
-            Query::Select { facts, readers } => {
-                Self::Select { facts: names.name(Named::Facts(names.graphs().facts(facts))), readers }
-            }
-            Query::Forget { node, state, receiver, message } => Self::Forget {
-                state: names.name(Named::State(node as u8, state)),
-                message: names.name(Named::Message(receiver as u8, message)),
-            },
-        }
+    pub(super) fn of_query(names: &mut Names<'_>, Query { facts, readers }: Query) -> Self {
+        Self::Select { facts: names.name(Named::Facts(names.graphs().facts(facts))), readers }
     }
 
     /// A key that 64 calls share, and the bit of this one. The images of a value have nearby names, so keys are few.
@@ -101,8 +89,7 @@ impl Call {
         | Self::Handle { state: name, .. }
         | Self::Corrupt { message: name }
         | Self::Record { history: name, .. }
-        | Self::Select { facts: name, .. }
-        | Self::Forget { state: name, .. }) = &mut self;
+        | Self::Select { facts: name, .. }) = &mut self;
         let bit = 1 << (*name % u64::BITS);
         *name /= u64::BITS;
         (self, bit)
@@ -116,7 +103,7 @@ impl Call {
             Self::Handle { state, event } => Self::Handle { state: other(state), event },
             Self::Corrupt { message } => Self::Corrupt { message: other(message) },
             Self::Record { history, facts } => Self::Record { history: other(history), facts: other(facts) },
-            Self::Select { .. } | Self::Forget { .. } => return None,
+            Self::Select { .. } => return None,
         })
     }
 
@@ -149,7 +136,6 @@ impl Call {
             Self::Corrupt { message } => Self::Corrupt { message: image(message) },
             Self::Record { history, facts } => Self::Record { history: image(history), facts: image(facts) },
             Self::Select { facts, readers } => Self::Select { facts: image(facts), readers },
-            Self::Forget { state, message } => Self::Forget { state: image(state), message: image(message) },
         })
     }
 
@@ -183,14 +169,6 @@ impl Call {
             Self::Select { facts, readers } => {
                 Answer::of(Kind::Facts, behaviour.select_facts(number(facts), &graphs.queries().readers(readers)))
             }
-            Self::Forget { state, message } => {
-                let (node, state) = names.value(state).at_node();
-                let left = behaviour.forget(node, graphs.state(node, state).actor_state(), payload(message));
-                left.map_or(Answer::Nothing, |[state, message]| {
-                    let left = [state.map(|it| (Kind::State, it)), message.map(|it| (Kind::Message, it))];
-                    Answer::Values(left.into_iter().flatten().collect())
-                })
-            }
         }
     }
 
@@ -215,7 +193,6 @@ impl Call {
             Self::Corrupt { message } => differs("corrupt", message),
             Self::Record { facts, .. } => differs("record", facts),
             Self::Select { facts, .. } => differs("reads_fact", facts),
-            Self::Forget { message, .. } => differs("forget", message),
         })
     }
 }

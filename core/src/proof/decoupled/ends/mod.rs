@@ -27,12 +27,13 @@ use self::duty::Duty;
 use self::tails::{StateFilter, Tail, TailFinder, TailState};
 use super::evaluator::Evaluation;
 use super::guards::Guard;
-use super::replay::{RunTarget, run_to, with_ending};
+use super::replay::{RunTarget, run_to};
 use super::round::{REPLAYS_MAX, StarRound};
 use super::sets::MemberSets;
 use super::stored::StarStateIx;
 use super::tables::{RoundStop, StarPlace};
 use crate::proof::Stage;
+use crate::proof::ending::with_ending;
 use crate::system::{
     FairClass, Fairness, FairnessOverride, FreeTimeouts, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
 };
@@ -375,7 +376,8 @@ fn try_ending(
         // The real system does not even reach the combination. A round that keeps abandoned calls may do better.
         None => round.count_replay(property_ix),
         Some(run) => {
-            if let Some(counterexample) = with_ending(round.space.tables.system(), run, property_ix) {
+            let tables = &round.space.tables;
+            if let Some(counterexample) = with_ending(tables.system(), run, property_ix, tables.fairness()) {
                 round.space.tables.offer(property_ix, counterexample);
             }
         }

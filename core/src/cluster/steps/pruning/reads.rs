@@ -1,6 +1,6 @@
 //! Has an abandoned read really no effect?
 //!
-//! A client gives up `get(key)`, and [pruning](super::pruning) drops that request. In the real system it may still arrive, in any
+//! A client gives up `get(key)`, and [pruning](super) drops that request. In the real system it may still arrive, in any
 //! later state of the server. That is the same as long as it only makes an answer there, which the client ignores.
 //!
 //! The model marks a request as a read by giving it a [slot](crate::cluster#repeated-reads), and may be wrong. So each dropped
@@ -10,7 +10,7 @@
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::behaviour::TaggedCalls;
+use super::Calls;
 use crate::cluster::nodes::{NodeEvent, NodeGraphs};
 
 /// A request that stands for all that differ from it only in their tags.
@@ -23,7 +23,7 @@ struct Read {
     exchange_count: usize,
 }
 
-/// The reads that a star has dropped.
+/// The reads that a search has dropped.
 #[derive(Default)]
 pub(super) struct DroppedReads {
     /// By the receiver and the request as an orphan.
@@ -45,7 +45,7 @@ impl DroppedReads {
     }
 
     /// Runs each read in the states that are new to it. Returns the caller and the callee of one that has an effect.
-    pub(super) fn first_with_effect(&mut self, graphs: &NodeGraphs, calls: &dyn TaggedCalls) -> Option<[usize; 2]> {
+    pub(super) fn first_with_effect(&mut self, graphs: &NodeGraphs, calls: Calls<'_>) -> Option<[usize; 2]> {
         let mut at = 0;
         while let Some((&(callee, orphan), &read)) = self.reads.get_index(at) {
             for exchange_ix in read.exchange_count..self.exchanges.len() {
@@ -69,14 +69,14 @@ impl DroppedReads {
 }
 
 /// Whether a request does anything in a state of its receiver, except to answer.
-fn has_effect(graphs: &NodeGraphs, calls: &dyn TaggedCalls, callee: usize, state: u32, request: u32) -> bool {
+fn has_effect(graphs: &NodeGraphs, calls: Calls<'_>, callee: usize, state: u32, request: u32) -> bool {
     if !graphs.state(callee, state).is_going() {
         return false;
     }
 
     let effect = graphs.effect(callee, state, NodeEvent::Deliver(request));
     let caller = graphs.sender(callee, request);
-    let is_answer = |message| calls.call_of(graphs.message(caller, message).message).is_some_and(|it| it.is_answer);
+    let is_answer = |message| calls.call_of(caller, message).is_some_and(|it| it.is_answer);
     let only_answers = |&(to, bundle): &(u32, u32)| {
         to as usize == caller && matches!(graphs.bundle(caller, bundle), [message] if is_answer(*message))
     };
