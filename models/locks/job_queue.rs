@@ -99,7 +99,7 @@ quorate::protocol! {
 
     /// A worker. It polls forever.
     role worker: [Worker; params.workers] { step: Step }
-    /// PostgreSQL. `beating` has the claims with a new heartbeat, and `silent` those whose heartbeat has become old.
+    /// PostgreSQL. `beating` has the claims whose row has a new heartbeat, and `silent` those whose timer has fired.
     role database: Postgres {
         saved sql: Database = first_rows(params.jobs),
         saved beating: BTreeSet<(Id, Pick)>,
@@ -246,7 +246,7 @@ impl Role for Postgres {
     }
 
     fn on_timer(&mut self, Timer::Silent(worker, pick): Timer, cx: &mut Cx<'_>) {
-        self.beating.remove(&(worker, pick));
+        // The claim stays in `beating` until the update commits. If a crash loses the update, the timer is set again.
         self.silent.insert((worker, pick));
 
         let aged = update(JOBS).id(pick.job).when("picks", pick.picks).set("beat", "old");
