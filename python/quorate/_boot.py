@@ -11,40 +11,76 @@ sys.path[:] = [folder for folder in sys.path if folder]
 import json  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402
+import stat  # noqa: E402
 import types  # noqa: E402, F401
 
 
-def compiled(source, path):
-    # type: (str, str) -> types.CodeType
-    """The code of a module of the library.
+def cache_folder():
+    # type: () -> str | None
+    """The folder for the compiled library: the one that the user names, or else one beside the builds of models."""
+    named = os.environ.get("QUORATE_PYTHON_CACHE")
+    if named:
+        return named
 
-    Compiling them takes most of the time of a small check, so the folder in QUORATE_PYTHON_CACHE keeps the results. The
-    name of a file is a hash of all that its code depends on, so an entry is never out of date.
-    """
-    folder = os.environ.get("QUORATE_PYTHON_CACHE")
-    if not folder:
-        return compile(source, path, "exec")
+    places = [os.environ.get("XDG_CACHE_HOME", ""), os.path.join(os.environ.get("HOME", ""), ".cache")]
+    cache = next(filter(os.path.isabs, places), None)
+    if cache is None:
+        return None
 
-    from importlib.util import source_hash
+    # Under `sudo`, the home may be that of another user, who could not remove what root creates there.
+    existing = folder = os.path.join(cache, "quorate", "python")
+    while not os.path.exists(existing):
+        existing = os.path.dirname(existing)
+    return folder if os.stat(existing).st_uid == os.geteuid() else None
 
-    inputs = repr((sys.version, sys.flags.optimize, path, source))
-    file = os.path.join(folder, source_hash(inputs.encode()).hex())
+
+def read_entry(file, header):
+    # type: (str, bytes) -> types.CodeType | None
+    """The code after this header. None if the file is damaged or outdated, or another user could have written it."""
     try:
-        with open(file, "rb") as cached:
-            code = marshal.loads(cached.read())  # type: types.CodeType
-        return code
+        # `_inputs` would take a file that `open` gets by its name for a part of the model.
+        with os.fdopen(os.open(file, os.O_RDONLY), "rb") as entry:
+            status = os.fstat(entry.fileno())
+            is_trusted = status.st_uid in (0, os.geteuid()) and not status.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+            return marshal.loads(entry.read()) if is_trusted and entry.read(len(header)) == header else None
     except (OSError, EOFError, ValueError, TypeError):
-        code = compile(source, path, "exec")
+        return None
 
-    # Other interpreters may read the entry at any time, so it appears whole.
+
+def write_entry(file, data):
+    # type: (str, bytes) -> None
+    """Other interpreters may read the entry at any time, so it appears whole. A failure only makes checks slower."""
     draft = file + "." + str(os.getpid())
     try:
-        os.makedirs(folder, exist_ok=True)
-        with open(draft, "wb") as written:
-            marshal.dump(code, written)
-        os.replace(draft, file)
+        os.makedirs(os.path.dirname(file), exist_ok=True)
+        written = os.fdopen(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644), "wb")
+        try:
+            with written:
+                written.write(data)
+            os.replace(draft, file)
+        except OSError:
+            os.remove(draft)
     except OSError:
-        pass  # The check only takes longer without a cache.
+        pass
+
+
+def compiled(name, source, folder):
+    # type: (str, str, str | None) -> types.CodeType
+    """The code of a module of the library.
+
+    Compiling them takes most of the time of a small check, so `folder` keeps the results. It has one entry for each
+    module and version of Python. An entry begins with all that its code depends on, and is replaced when that changes.
+    """
+    path = "<" + name + ">"
+    if folder is None:
+        return compile(source, path, "exec")
+
+    file = os.path.join(folder, name + "." + str(sys.implementation.cache_tag))
+    header = "\0".join([sys.version, str(sys.flags.optimize), path, source, ""]).encode()
+    code = read_entry(file, header)
+    if code is None:
+        code = compile(source, path, "exec")
+        write_entry(file, header + marshal.dumps(code))
     return code
 
 
@@ -67,6 +103,8 @@ def main():
 
     from importlib.machinery import ModuleSpec
 
+    cache = cache_folder()
+
     class Library:
         """Finds the module `quorate.a.b` under the key `a/b` or `a/b/__init__`."""
 
@@ -84,12 +122,12 @@ def main():
 
         def exec_module(self, module):  # type: ignore[no-untyped-def]
             name = module.__name__
-            source, path = sources[self.key(name)], "<" + name + ">"  # type: ignore[no-untyped-call]
+            source = sources[self.key(name)]  # type: ignore[no-untyped-call]
             if name.startswith("quorate.stores"):
                 # The clients of the stores are coroutines, like those of a model.
-                sys.modules["quorate._load"].run_module(source, path, vars(module))
+                sys.modules["quorate._load"].run_module(source, "<" + name + ">", vars(module))
             else:
-                exec(compiled(source, path), vars(module))
+                exec(compiled(name, source, cache), vars(module))
 
     sys.meta_path.insert(0, Library())
 

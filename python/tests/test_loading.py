@@ -56,6 +56,47 @@ class Loading(Case):
         self.env["QUORATE_PYTHON_CACHE"] = str(self.folder / "model.py" / "no-folder")
         self.quorate("check model.py", 1, "small is violated")
 
+    def cache_in_home(self):
+        """Lets checks use the default folder, and returns it."""
+        self.env.update(HOME=str(self.folder / "home"), XDG_CACHE_HOME="", QUORATE_PYTHON_CACHE="")
+        return self.folder / "home/.cache/quorate/python"
+
+    def test_the_library_is_kept_in_the_cache_of_the_user(self):
+        self.model(BOX.format(step=2))
+        in_home = self.cache_in_home()
+
+        self.env["XDG_CACHE_HOME"] = str(self.folder / "cache")
+        self.quorate("check model.py", 1, "small is violated")
+        self.assertTrue(list((self.folder / "cache/quorate/python").glob("quorate._serve.*")))
+        self.assertFalse(in_home.exists())
+
+        # A relative path would lead into the folder of the model, whose files may be a stranger's.
+        self.env["XDG_CACHE_HOME"] = "relative"
+        self.quorate("check model.py", 1, "small is violated")
+        self.assertTrue(list(in_home.glob("quorate._serve.*")))
+        self.assertFalse((self.folder / "relative").exists())
+
+    def test_an_entry_is_replaced_if_it_is_outdated_or_others_can_write_it(self):
+        self.model(BOX.format(step=2))
+        cache = self.cache_in_home()
+        self.quorate("check model.py", 1, "small is violated")
+        (entry,) = cache.glob("quorate._serve.*")
+        names = sorted(cache.iterdir())
+
+        # An entry has the source, and then the code. The changed code knows no request `describe`.
+        *inputs, source, code = entry.read_bytes().split(b"\0", 4)
+        other_code = code.replace(b"describe", b"deskribe")
+        entry.write_bytes(b"\0".join([*inputs, source, other_code]))
+        self.quorate("check model.py", 2)
+
+        entry.chmod(0o666)
+        self.quorate("check model.py", 1, "small is violated")
+        self.assertEqual(entry.stat().st_mode & 0o022, 0)
+
+        entry.write_bytes(b"\0".join([*inputs, source.replace(b"describe", b"deskribe"), other_code]))
+        self.quorate("check model.py", 1, "small is violated")
+        self.assertEqual(sorted(cache.iterdir()), names)
+
     def test_a_source_is_decoded_as_by_python(self):
         text, path = "from quorate import *" + BOX.format(step=2), self.folder / "model.py"
         for data in (
