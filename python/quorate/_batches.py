@@ -11,7 +11,7 @@ from ._context import context
 from ._plain import Judgement, PlainScene, PlainSteps
 from ._properties import conditions
 from ._reads import key_of
-from ._reruns import is_rerun_due_on, may_have_outside_state
+from ._reruns import may_have_outside_state
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -175,7 +175,7 @@ class Batches:
             timer.is_plain = False
             return None
 
-        if plain.has_run and is_rerun_due_on(result.path):
+        if plain.has_run and result.sample.takes_call():
             first = {"state": fields_in(after, plain.layout), "effects": result.effects}
             return self._failure_of_rerun(self._step_request(state, timer), first) or step
         return step
@@ -214,7 +214,7 @@ class Batches:
             scene.is_plain = False
             return None
 
-        if scene.has_run and is_rerun_due_on(judgement.path):
+        if scene.has_run and judgement.sample.takes_call():
             return self._failure_of_rerun(_judge_request(scene, state), judgement.answer) or judgement
         return judgement
 

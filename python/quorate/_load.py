@@ -20,7 +20,7 @@ from ._frames import new_frame, plans
 from ._inputs import Inputs
 from ._labels import declarations
 from ._lazy import LazyImports
-from ._mentions import global_names, mentions
+from ._mentions import global_names, instructions, mentions
 from ._mistakes import mistakes, raise_mistake, unsuppressed
 from ._nodes import Durable, prepare
 from ._properties import conditions
@@ -191,4 +191,5 @@ class Loader:
             "reports_reads": True,
             "revision": revision(self.modules, sorted(set(sys.modules) - known)),
         }
+        instructions.cache_clear()
         return description, _purity.Globals(self.modules, [*self.modules, _caches.loaded_results])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dis
 import sys
+from functools import cache
 from types import CodeType, FunctionType, ModuleType
 
 from ._context import ModelError
@@ -17,6 +18,8 @@ class Mentions:
     def __init__(self) -> None:
         self.names: set[str] = set()
         """The variables that the model reads."""
+        self.imported: set[str] = set()
+        """The top-level packages that it imports by their names."""
         self.called: set[str] = set()
         """Those that it calls."""
         self.coroutines: set[str] = set()
@@ -96,9 +99,15 @@ class Mentions:
 mentions = Mentions()
 
 
+@cache
+def instructions(code: CodeType) -> list[dis.Instruction]:
+    """Disassembling takes longer than compiling, and many properties reach the same functions."""
+    return list(dis.get_instructions(code))
+
+
 def global_names(code: CodeType) -> set[str]:
     """The global variables that this code or its inner functions read."""
-    own = {it.argval for it in dis.get_instructions(code) if it.opname in ("LOAD_GLOBAL", "LOAD_NAME")}
+    own = {it.argval for it in instructions(code) if it.opname in ("LOAD_GLOBAL", "LOAD_NAME")}
     return own.union(*(global_names(it) for it in code.co_consts if type(it) is CodeType))
 
 

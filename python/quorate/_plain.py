@@ -31,6 +31,7 @@ from ._reads import (
     lazy_role,
     not_plain,
 )
+from ._reruns import Sample, sample_of
 from ._steps import action_key, calls_of_action, checked_effects, emit_action_changes
 from ._tasks.waits import running
 from ._values import Seen, encode_named, has_mutable_part
@@ -84,15 +85,14 @@ class Result:
 
     def __init__(self, effects: list[list[Any]], probes: frozenset[int]) -> None:
         self.effects, self.probes = effects, probes
-        self.path = "timer", None, probes
-        """Its path through the code, for `_reruns`."""
+        self.sample = sample_of("timer", None, probes)
 
 
 class Judgement:
     """The answer to `judge`. Many states share it."""
 
-    def __init__(self, answer: Json, path: tuple[Any, ...]) -> None:
-        self.answer, self.path = answer, path
+    def __init__(self, answer: Json, sample: Sample) -> None:
+        self.answer, self.sample = answer, sample
 
 
 def _require_in_all_orders(first: object, run: Callable[[], object]) -> None:
@@ -340,7 +340,7 @@ class PlainScene:
 
     def _add_judgement(self, key: bytes, found: str | None) -> Judgement:
         read = [("scene", "nodes", 0, "fields", self.layout.names[place]) for place in self._read]
-        judgement = Judgement({"found": found, "read": read}, ("judge", self.name, frozenset(reached)))
+        judgement = Judgement({"found": found, "read": read}, sample_of("judge", self.name, frozenset(reached)))
         self._size.bytes += len(key)
         self._judgements[key] = judgement
         return judgement

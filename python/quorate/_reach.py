@@ -9,7 +9,6 @@ bound is refused.
 
 from __future__ import annotations
 
-import dis
 import gc
 import re
 import sys
@@ -17,6 +16,7 @@ from types import CodeType, FunctionType, ModuleType
 
 from ._context import context
 from ._history import Recorder, kinds
+from ._mentions import instructions
 from ._nodes import Local, Ref
 from ._rewrite import returning
 from ._values import classes, is_value_class
@@ -162,7 +162,7 @@ class Reach:
 
     def _scan(self, code: CodeType, scope: dict[str, Any]) -> None:
         owner: Any = None
-        for step in dis.get_instructions(code):
+        for step in instructions(code):
             name, is_attribute = step.argval, step.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_SUPER_ATTR")
             if step.opname == "EXTENDED_ARG" and not step.is_jump_target:
                 continue

@@ -10,10 +10,8 @@ that runs once in a million calls is repeated as surely as a common one.
 
 from __future__ import annotations
 
-import ast
 from functools import cache
 
-from ._context import context
 from ._mentions import mentions
 from ._probes import reached
 
@@ -36,30 +34,34 @@ _STATELESS = frozenset(
 """The libraries whose results depend only on their arguments."""
 _WAYS_OUT = frozenset(["__import__", "eval", "exec", "input", "open"])
 
-_call_counts: dict[tuple[Any, ...], int] = {}
-"""By path."""
+
+class Sample:
+    """Chooses the calls on one path that run again."""
+
+    __slots__ = ("_count", "_is_complete")
+
+    def __init__(self) -> None:
+        self._count = 0
+        self._is_complete = may_have_outside_state()
+
+    def takes_call(self) -> bool:
+        """Counts the call that has just run."""
+        count = self._count = self._count + 1
+        interval = INTERVAL if count <= MANY_CALLS else LONG_INTERVAL
+        return count <= FIRST_CALLS or count % interval == 0 or self._is_complete
+
+
+@cache
+def sample_of(operation: str, condition: str | None, probes: frozenset[int]) -> Sample:
+    """All calls on a path share one sample, whether they are single or in a batch."""
+    return Sample()
 
 
 def is_rerun_due(request: dict[str, Any]) -> bool:
     """Counts the call that has just run."""
-    return is_rerun_due_on((request["op"], request.get("condition"), frozenset(reached)))
+    return sample_of(request["op"], request.get("condition"), frozenset(reached)).takes_call()
 
 
-def is_rerun_due_on(path: tuple[Any, ...]) -> bool:
-    """Counts a call with this operation, this condition and these probes."""
-    count = _call_counts[path] = _call_counts.get(path, 0) + 1
-    interval = INTERVAL if count <= MANY_CALLS else LONG_INTERVAL
-    return count <= FIRST_CALLS or count % interval == 0 or may_have_outside_state()
-
-
-@cache
 def may_have_outside_state() -> bool:
     own = {scope["__name__"].partition(".")[0] for scope in mentions.scopes.values()}
-    imported: set[str] = set()
-    for text in context.texts.values():
-        for node in ast.walk(ast.parse(text)):
-            if isinstance(node, ast.Import):
-                imported.update(alias.name.partition(".")[0] for alias in node.names)
-            elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-                imported.add(node.module.partition(".")[0])
-    return bool(imported - own - _STATELESS or _WAYS_OUT & mentions.names)
+    return bool(mentions.imported - own - _STATELESS or _WAYS_OUT & mentions.names)

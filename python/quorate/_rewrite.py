@@ -148,6 +148,15 @@ class _Rewriter(ast.NodeTransformer):
         """An annotation such as `int | Entry` stays as it is."""
         return node
 
+    def visit_Import(self, node: ast.Import) -> ast.AST:
+        self.mentions.imported.update(alias.name.partition(".")[0] for alias in node.names)
+        return self.generic_visit(node)
+
+    def visit_ImportFrom(self, node: ast.ImportFrom) -> ast.AST:
+        if node.module and not node.level:
+            self.mentions.imported.add(node.module.partition(".")[0])
+        return self.generic_visit(node)
+
     def visit_alias(self, node: Any) -> Any:
         self.mentions.names.update([node.name] if node.asname else [])
         return node

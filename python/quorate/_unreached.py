@@ -34,7 +34,7 @@ def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str,
     wanted: set[str] = set()
     files = [File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
     idle = [(file, method) for file in files for method in file.idle_methods]
-    excused = _used_elsewhere(files, idle)
+    excused = _used_elsewhere(files, idle) if idle else set()
     while due := [it for it in idle if it[1].name in wanted or it[1] not in excused]:
         idle = [it for it in idle if it not in due]
         for file, method in due:

@@ -82,28 +82,36 @@ class Source:
 class _Module:
     def __init__(self, module: dict[str, Any]) -> None:
         self.file = File(module, context.texts[context.files[module["__file__"]]], set(), set())
-        self._nodes = nodes = list(ast.walk(self.file.tree))
+        nodes = list(ast.walk(self.file.tree))
         self.definitions = {_key(it): it for it in nodes if isinstance(it, _DEFINITIONS)}
         self.raises = [it.lineno for it in nodes if isinstance(it, ast.Raise)]
         in_classes = [inner for it in nodes if isinstance(it, ast.ClassDef) for inner in ast.walk(it)]
         self.texts = {it.value for it in in_classes if isinstance(it, ast.Constant) and type(it.value) is str}
+        self._assigned = {target: it.value for it in nodes if isinstance(it, ast.Assign) for target in it.targets}
+        self._changes = list(filter(_may_change, nodes))
         self.writes = cache(self._writes)
 
     def _writes(self, field: str) -> tuple[list[Any], bool]:
-        assigned = {target: it.value for it in self._nodes if isinstance(it, ast.Assign) for target in it.targets}
         constants = []
         is_computed = False
-        for node in self._nodes:
+        for node in self._changes:
             if isinstance(node, ast.Attribute) and node.attr == field and isinstance(node.ctx, ast.Store):
-                values = self.file.constant(assigned[node]) if node in assigned else []
+                values = self.file.constant(self._assigned[node]) if node in self._assigned else []
                 is_computed |= not values
                 with suppress(ModelError):
                     constants += [encode(it) for it in values]
             elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
                 is_computed |= _is_part(node.value.func, field)
-            elif isinstance(getattr(node, "ctx", None), ast.Store | ast.Del):
+            else:
                 is_computed |= _is_part(node, field)
         return constants, is_computed
+
+
+def _may_change(node: Any) -> bool:
+    """Whether it is the target of an assignment or a `del`, or a call whose result is not used."""
+    if isinstance(node, ast.Expr):
+        return isinstance(node.value, ast.Call)
+    return isinstance(getattr(node, "ctx", None), (ast.Store, ast.Del))
 
 
 def _key(definition: Any) -> tuple[int, str]:
