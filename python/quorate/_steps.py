@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     Json = dict[str, Any]
 
-__all__ = ["corrupt", "forget_call", "label", "step"]
+__all__ = ["corrupt", "label", "step"]
 
 TASKS = "~tasks"
 """The field of a state with all that the node holds besides its own fields."""
