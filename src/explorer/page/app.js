@@ -211,9 +211,10 @@ function RunPage({ navigation, searches, growths, objection, alert, fail, editio
   const toggle = (name) => () => setView((old) => ({ ...old, [name]: !old[name] }));
   const togglePin = (path) => setPins(toggled(pins, path).slice(-PINS_MAX));
   const toggleLane = (lane) => setHidden(toggled(hidden, lane).slice(0, run.nodes.length - 1));
-  const close = () => setDialog(null);
+  // The browser reports a closed dialog late, when a key may have opened the next one.
+  const close = () => setDialog((shown) => (shown === dialog ? null : shown));
   const open = (code, at) => {
-    close();
+    setDialog(null);
     navigation.visit(source.run(code), at);
   };
   // The fork is noted before it is shown, so that the original stays on the page.
