@@ -110,6 +110,11 @@ pub(crate) trait Behaviour:
     fn is_dynamic(&self) -> bool {
         false
     }
+
+    /// Whether such code takes many calls at once, which makes each much faster.
+    fn has_batches(&self) -> bool {
+        false
+    }
 }
 
 impl dyn Behaviour + '_ {

@@ -354,6 +354,10 @@ impl Behaviour for Dynamic {
     fn is_dynamic(&self) -> bool {
         true
     }
+
+    fn has_batches(&self) -> bool {
+        self.code.code.batches().is_some()
+    }
 }
 
 impl Handlers for Dynamic {

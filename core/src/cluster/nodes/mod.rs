@@ -79,6 +79,8 @@ use crate::system::Word;
 /// The work of one call of compiled code, and of code in another process, in steps of the full search.
 const CALL_WORK: u64 = 60;
 const DYNAMIC_CALL_WORK: u64 = 1_500;
+/// The same for a call of another process that is part of a batch.
+const BATCHED_CALL_WORK: u64 = 300;
 /// About this many calls of a node's handlers have the same effect.
 const CALLS_PER_RESULT: u64 = 2;
 
@@ -198,7 +200,11 @@ impl NodeGraphs {
 
     /// The work of calling the model's code once, in steps of the full search.
     pub(crate) fn call_work(&self) -> u64 {
-        if self.behaviour.is_dynamic() { DYNAMIC_CALL_WORK } else { CALL_WORK }
+        match (self.behaviour.is_dynamic(), self.behaviour.has_batches()) {
+            (false, _) => CALL_WORK,
+            (true, false) => DYNAMIC_CALL_WORK,
+            (true, true) => BATCHED_CALL_WORK,
+        }
     }
 
     /// The work of all calls so far. It is estimated from their distinct results, because two threads may make one call.
