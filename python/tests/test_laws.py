@@ -190,11 +190,13 @@ class Laws(Comparison):
 
     @law
     def test_the_searches_agree_that_prune_abandoned_calls(self, random: Random) -> None:
-        timing = random.choice(["late=1", "late=0, timeouts=2", "late=1, timeouts='unlimited'", "late=1, delay=1"])
+        untimed = ["late=1", "late=0, timeouts=2", "late=1, timeouts='unlimited'"]
+        timing = random.choice([*untimed, "late=1, delay=1", "late=1, delay=0"])
         # The clock is a second leaf.
         model = any_services(random).model(timing=timing, has_clock=True)
         of_client = ["--crashes '{{total=1,of=[\"client\"]}}'", "--crashes '{{total=1,of=[\"client\"]}}' --loss 1"]
         fault = random.choice(["", "--network fifo", FAULTS[0], *FAULTS[2:], *of_client * 3]).format(1)
+        fault += random.choice(["", "", """ --fairness '{deliveries="none"}'"""])
         full = self.check(model, fault)
 
         # The symmetric search has nothing to merge here but calls, and the decoupled one declines noticed partitions.

@@ -13,7 +13,7 @@
 //! | `judge` | the properties and assumptions |
 //! | `steps` | the transitions of a whole state |
 //!
-//! A cluster merges states in three ways, and `confirm` tests each after the search:
+//! A cluster merges states in three ways, and `confirm` tests each after the search. A quotient may also prune abandoned calls.
 //!
 //! - With symmetry, an *orbit* is the set of states that differ only in the names of interchangeable nodes. The search
 //!   keeps one state of each.

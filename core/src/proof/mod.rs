@@ -25,6 +25,7 @@ pub mod reduced;
 mod reduction;
 mod replay;
 pub mod resend;
+mod stalls;
 mod symmetric;
 mod vacuity;
 

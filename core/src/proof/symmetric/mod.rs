@@ -26,7 +26,7 @@
 //! 2. *An image has the same findings.* The quotient evaluates each property and each assumption in the images too.
 //! 3. *Only reachability is needed.* Invariants, step properties, witnesses, deadlocks and `always_possible` ask which
 //!    states can be reached. Fairness is owed to a node by its name, so the other liveness properties need a round without
-//!    exchanges. The search runs that only if it prunes, and only for weak fairness.
+//!    exchanges. The search runs that only if it prunes, and only for weak fairness that [hides no stall](super::stalls).
 //! 4. *No discarded run is open.* The rules of a cluster discard some runs, and [further searches](crate::settle) recover
 //!    them. Those read what the plain system has recorded, have no symmetry, and get a quota by the size of the plain search.
 //!    So this search gives up each property that would need one, and the plain search decides it as if this one had not run.

@@ -80,7 +80,7 @@ fn stop_pruning(ledger: &mut Ledger<'_>, guesses: &mut Guesses) {
     ledger.give_up(assuming_fairness(ledger.system()));
 }
 
-pub(super) fn assuming_fairness(system: &dyn Explain) -> PropertySet {
+fn assuming_fairness(system: &dyn Explain) -> PropertySet {
     let cards = system.properties();
     PropertySet::of(cards.len(), |ix| cards[ix].kind.assumes_fairness())
 }

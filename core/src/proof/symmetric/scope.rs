@@ -4,10 +4,11 @@
 //! drifting clocks. It decides "at most one client holds the lease", and leaves "each client gets it" to the plain search,
 //! because that assumes fairness. Only if they abandon calls does it decide that too, in a round without exchanges.
 
-use super::prover::{Guesses, assuming_fairness, prove};
+use super::prover::{Guesses, prove};
 use crate::engine::{Method, StopReason};
+use crate::proof::stalls::HiddenStalls;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
-use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
+use crate::system::{Explain, Fairness, FairnessOverride, Feature, PropertySet};
 
 /// The symmetric search, as one of the reductions.
 pub(in crate::proof) struct Symmetric;
@@ -48,10 +49,11 @@ impl Reduction for Symmetric {
         }
 
         let cards = system.properties();
-        let is_strong =
-            |ix: usize| overrides.over(cards[ix].fairness).at_most_weak() != overrides.over(cards[ix].fairness);
-        let left_out = assuming_fairness(system).filter(|ix| pruning.is_none() || is_strong(ix));
-        Ok(PropertySet::of(cards.len(), |ix| !left_out.contains(ix)))
+        let survives_pruning = |fairness: Fairness| {
+            fairness.at_most_weak() == fairness && HiddenStalls::of(system, fairness) == HiddenStalls::Nowhere
+        };
+        let is_preserved = |ix: usize| pruning.is_some() && survives_pruning(overrides.over(cards[ix].fairness));
+        Ok(PropertySet::of(cards.len(), |ix| !cards[ix].kind.assumes_fairness() || is_preserved(ix)))
     }
 
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {

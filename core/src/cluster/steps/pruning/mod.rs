@@ -46,7 +46,8 @@
 //!    equal ones, which stand for *two or more*. A step that takes one leaves one, or two or more, and its rows have both.
 //!
 //! A weakly fair run stays so: a message that stays in flight forever in the pruned run does so in the real one. Strong fairness
-//! is not preserved, because each attempt of a real run may arrive only as an orphan.
+//! is not preserved, because each attempt of a real run may arrive only as an orphan. And a dropped message can be why a fair run
+//! has no further tick, which `proof::stalls` examines.
 //!
 //! The losses of 2 and the orphans of 7 add runs, and by 4 a call may have another tag than in the real run. So a finding need
 //! not replay, and the search then starts again without pruning.

@@ -32,20 +32,21 @@ impl Pruner {
         Some(Mutex::new(pruner))
     }
 
-    /// Whether a node has abandoned no call and gets no answer to an orphan. Most steps lead only to such words.
+    /// Whether a word has nothing to prune: its node lists no call, and gets no message that it ignores. Most steps lead only
+    /// to such words.
     pub(super) fn is_tidy(&mut self, words: &Words, node: usize, word: Word) -> bool {
         if let Some(known) = *grown(&mut self.tidy[node], word as usize, || None) {
             return known;
         }
 
-        let is_unawaited = |flight: &u32| {
+        let is_down = words.state(node, word).is_down();
+        let is_dead = is_down && self.drops_dead_letters;
+        let is_ignored = |flight: &u32| {
             let call = Calls::of(words.graphs()).and_then(|calls| calls.call_of(node, message_of(*flight)));
-            call.is_some_and(|call| call.is_answer && call.tag.is_none())
+            is_dead || call.is_some_and(|call| call.is_answer && (is_down || call.tag.is_none()))
         };
         let state = words.state_number(node, word);
-        let is_tidy = !words.state(node, word).is_down()
-            && self.pruned_state(words, node, state) == state
-            && !words.inbox(node, word).iter().any(is_unawaited);
+        let is_tidy = !words.inbox(node, word).iter().any(is_ignored) && self.pruned_state(words, node, state) == state;
 
         self.tidy[node][word as usize] = Some(is_tidy);
         is_tidy
@@ -67,11 +68,15 @@ impl Steps {
         let refuted_before = pruner.outcome.refuted.take();
         pruner.verify_step(self.words(), node, state[node], step);
 
-        // The other nodes are pruned already, unless this was the loss for which they have waited.
         let is_drop = step.kind == StepKind::Drop;
         if !self.may_notice_loss(state, is_drop.into()) {
-            let changed = (0..nodes.len()).filter(|node| is_drop || nodes[*node] != state[*node]);
-            let callers = Nodes::from_iter(changed.filter(|node| !pruner.is_tidy(self.words(), *node, nodes[*node])));
+            // A crash abandons calls that no word lists. And all nodes may have waited for this loss.
+            let needs_pruning = |other: &usize| {
+                let has_crashed = *other == node && step.kind.is_crash();
+                let has_changed = nodes[*other] != state[*other];
+                is_drop || has_crashed || has_changed && !pruner.is_tidy(self.words(), *other, nodes[*other])
+            };
+            let callers = Nodes::from_iter((0..nodes.len()).filter(needs_pruning));
             if !callers.is_empty() {
                 pruner.prune_nodes(self.words(), &callers, &Nodes::from_iter(0..nodes.len()), nodes);
             }

@@ -34,8 +34,10 @@ use super::stored::StarStateIx;
 use super::tables::{RoundStop, StarPlace};
 use crate::proof::Stage;
 use crate::proof::ending::with_ending;
+use crate::proof::stalls::HiddenStalls;
 use crate::system::{
-    FairClass, Fairness, FairnessOverride, FreeTimeouts, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
+    Budgets, FairClass, Fairness, FairnessOverride, FreeTimeouts, Level, PropertyCard, PropertyKind, PropertySet,
+    ShowsIn,
 };
 
 /// The tails of all runs with one duty. Properties with the same fairness share them.
@@ -100,8 +102,15 @@ pub(super) fn decide_deadlocks_and_liveness(
         round.space.tables.enter(Stage::Liveness);
         pending = pending.filter(|ix| ix != property_ix);
 
-        let tails = tails_with_duty(round, &mut known_tails, duty)?;
         let test = tail_test(round, property_ix)?;
+        if card.kind.assumes_fairness() && may_miss_goal_in_hidden_stall(round, duty, property_ix, test)? {
+            // Like a finding that has not replayed, this asks for a round without pruning.
+            round.count_replay(property_ix);
+            unproved = unproved.with(property_ix);
+            continue;
+        }
+
+        let tails = tails_with_duty(round, &mut known_tails, duty)?;
         let mut suspects = suspects_among(round, tails.running.clone(), duty, property_ix, test)?;
         let stalled_duty = Duty { has_ticks: false, ..duty };
         suspects.extend(suspects_among(round, tails.stalled.clone(), stalled_duty, property_ix, test)?);
@@ -224,6 +233,32 @@ fn fair_tails(round: &mut StarRound<'_, '_>, duty: Duty) -> Result<Vec<Tail>, Ro
     let mut finder = TailFinder::new(&round.graph, duty);
     let whole = finder.whole_graph();
     finder.refine(&mut round.space, vec![whole], &mut |_, state| Ok(Some(state.clone())))
+}
+
+/// Whether a fair run without the goal may have no further tick, because a message is overdue that the round has pruned.
+fn may_miss_goal_in_hidden_stall(
+    round: &mut StarRound<'_, '_>,
+    duty: Duty,
+    property_ix: usize,
+    test: TailTest,
+) -> Result<bool, RoundStop> {
+    let stalls = HiddenStalls::of(round.space.tables.system(), duty.fairness);
+    if stalls == HiddenStalls::Nowhere || round.space.tables.star().pruned().change_count == 0 {
+        return Ok(false);
+    }
+
+    let duty = Duty { has_ticks: false, ..duty };
+    let tails = fair_tails(round, duty)?;
+    for tail in suspects_among(round, tails, duty, property_ix, test)? {
+        for (centre, part) in places(&round.space.sets, &tail) {
+            // Where only time and faults can change anything, no further message is sent.
+            let has_step = round.space.tables.row(centre, part)?.moves.iter().any(|step| step.cost == Budgets::ZERO);
+            if has_step || stalls == HiddenStalls::Anywhere {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// Computes the tails of the runs in which a tick is never possible again, so that fairness does not ask for one.
