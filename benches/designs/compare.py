@@ -2,8 +2,8 @@
 
 Usage: python3 benches/designs/compare.py QUORATE [--rounds N] [--two-threads]
 
-QUORATE compiles `designs.rs` twice, into the folder `bench-designs` beside it. As a *file* it has mimalloc and debug
-assertions, like any design. As a *library* it has neither, like a release build of cargo. Both have overflow checks.
+QUORATE compiles `designs.rs` twice, in a temporary folder. As a *file* it has mimalloc, like any design. As a *library*
+it has the system's allocator, like a release build of cargo. Both have overflow checks.
 
 The first table has speeds by CPU time, and the memory of the search, both as multiples of the library's `spawn_bfs`.
 The second has how many times as fast two threads are by the clock, which needs two idle cores.
@@ -28,8 +28,9 @@ MODELS = ["counters", "replication", "leases", "in-sync"]
 BASE = "`spawn_bfs`"
 WITH_MIMALLOC = "`spawn_bfs` with mimalloc"
 
+# Quorate starts a design with these.
+ALLOCATOR_OPTIONS = {"MIMALLOC_ALLOW_THP": "1"}
 SYSTEM_ALLOCATOR = "#[global_allocator]\nstatic ALLOCATOR: std::alloc::System = std::alloc::System;\n"
-WITHOUT_ASSERTIONS = "-Cdebug-assertions=off"
 
 
 @dataclass(frozen=True)
@@ -59,10 +60,10 @@ def measured(command: list[str], folder: Path, variables: dict[str, str]) -> Cos
 class Program:
     """One build of `designs.rs`. Its searches return their number of states, and their cost."""
 
-    def __init__(self, quorate: Path, name: str, addition: str, flags: str) -> None:
+    def __init__(self, quorate: Path, folder: Path, addition: str) -> None:
         self.quorate = quorate
-        self.folder = quorate.parent / "bench-designs" / name
-        self.variables = {"XDG_CACHE_HOME": str(self.folder / "cache"), "RUSTFLAGS": flags}
+        self.folder = folder
+        self.variables = {"XDG_CACHE_HOME": str(self.folder / "cache")}
 
         self.write("designs.rs", (FOLDER / "designs.rs").read_text() + addition)
         self.write("models.rs", (FOLDER / "../peers/models.rs").read_text())
@@ -77,8 +78,7 @@ class Program:
     def write(self, name: str, text: str) -> None:
         path = self.folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
-        if not path.exists() or path.read_text() != text:
-            path.write_text(text)
+        path.write_text(text)
 
     def run_check(self, model: str, *options: str) -> Cost:
         command = [str(self.quorate), "check", model, "--load=designs.rs", "--output=json", *options]
@@ -93,7 +93,7 @@ class Program:
         return state_count, replace(cost, peak_kib=cost.peak_kib - self.idle_check_kib)
 
     def side(self, side: str, model: str, threads: int) -> tuple[int, Cost]:
-        cost = measured([str(self.path), "side", side, model, str(threads)], self.folder, {})
+        cost = measured([str(self.path), "side", side, model, str(threads)], self.folder, ALLOCATOR_OPTIONS)
         state_count, peak_kib = map(int, cost.output.split())
         return state_count, replace(cost, peak_kib=peak_kib)
 
@@ -153,16 +153,9 @@ def compare_threads(sides: dict[str, Side], round_count: int) -> None:
         print_row(name, *(f"{speed:.2f}" for speed in [*speeds, geometric_mean(speeds)]))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("quorate")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--two-threads", action="store_true")
-    options = parser.parse_args()
-    quorate = Path(shutil.which(options.quorate) or parser.error(f"{options.quorate} is not a program")).resolve()
-
-    file = Program(quorate, "file", "", "")
-    library = Program(quorate, "library", SYSTEM_ALLOCATOR, WITHOUT_ASSERTIONS)
+def compare(quorate: Path, folder: Path, round_count: int, has_two_threads: bool) -> None:
+    file = Program(quorate, folder / "file", "")
+    library = Program(quorate, folder / "library", SYSTEM_ALLOCATOR)
     theirs: dict[str, Side] = {BASE: partial(library.side, "spawn_bfs"), WITH_MIMALLOC: partial(file.side, "spawn_bfs")}
     ours: dict[str, Side] = {
         "a file with fingerprints": partial(file.check, "-derive"),
@@ -171,9 +164,21 @@ def main() -> None:
         "`.quorate()` with `==`": partial(library.side, "quorate"),
     }
 
-    compare_with_stateright(theirs | ours, options.rounds)
-    if options.two_threads:
-        compare_threads(ours, options.rounds)
+    compare_with_stateright(theirs | ours, round_count)
+    if has_two_threads:
+        compare_threads(ours, round_count)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("quorate")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--two-threads", action="store_true")
+    options = parser.parse_args()
+    quorate = Path(shutil.which(options.quorate) or parser.error(f"{options.quorate} is not a program")).resolve()
+
+    with tempfile.TemporaryDirectory() as folder:
+        compare(quorate, Path(folder), options.rounds, options.two_threads)
 
 
 if __name__ == "__main__":

@@ -65,6 +65,11 @@ pub fn signal() {
     SIGNALLED.get_or_init(Instant::now);
 }
 
+/// Whether the process was asked to end. This is for work that no [`within`] surrounds, and that may be left undone.
+pub(crate) fn is_signalled() -> bool {
+    SIGNALLED.get().is_some()
+}
+
 /// Runs `work` until the deadline, that of an enclosing call, or a [`signal`].
 ///
 /// # Errors

@@ -16,8 +16,8 @@ pub(super) const SOURCE: &str = "pub use ::quorate::*;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 ";
 
-/// `--memory` limits the size of the process, so freed memory must leave it at once.
-pub(super) const VARIABLE: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "0");
+/// The lookups of a design are spread over all its memory, and huge pages make them faster. The binary does without.
+pub(super) const VARIABLE: (&str, &str) = ("MIMALLOC_ALLOW_THP", "1");
 
 /// Whether these sources have a design, and no allocator of their own.
 pub(super) fn is_wanted(sources: &[PathBuf]) -> bool {

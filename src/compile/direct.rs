@@ -161,7 +161,8 @@ fn add_allocator(
 fn call(recipe: &Recipe, engine: &Engine, folder: &Path, out: &Path, tools: &Tools<'_>) -> Command {
     let mut rustc = tools.rustc(folder);
     rustc.args(OPTIONS).args(&recipe.options).args(["--crate-name", &recipe.crate_name, "--edition", &recipe.edition]);
-    rustc.arg("--out-dir").arg(out).arg(assignment("-Cincremental", &out.with_file_name("incremental")));
+    rustc.arg("--out-dir").arg(out);
+    rustc.args(recipe.is_incremental.then(|| assignment("-Cincremental", &out.with_file_name("incremental"))));
     engine.offer(&recipe.dependencies, &mut rustc);
 
     rustc.args(tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace());

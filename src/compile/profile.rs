@@ -15,6 +15,20 @@ pub(super) const CHECKS: [&str; 2] = ["overflow-checks", "debug-assertions"];
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
+/// The options for the file of a design. Without link-time optimisation, nothing is inlined from one unit into another. The
+/// threshold is three times the usual one, so that cloning and dropping a collection is inlined too.
+///
+/// `-Cdebug-assertions` would also make the collections of `std` test their own unsafe code, which slows each step. The
+/// `cfg` alone keeps the user's `debug_assert!`.
+const OF_DESIGN: [&str; 6] = [
+    "-Copt-level=3",
+    "-Ccodegen-units=1",
+    "-Cllvm-args=-inline-threshold=825",
+    "-Coverflow-checks=true",
+    "--cfg=debug_assertions",
+    "--allow=explicit_builtin_cfgs_in_flags",
+];
+
 /// Whether the direct build is right with any value of this key.
 pub(super) fn is_known(key: &str) -> bool {
     PASSED_ON.iter().any(|(known, ..)| *known == key) || CHECKS.contains(&key) || IGNORED.contains(&key)
@@ -25,9 +39,12 @@ pub(super) fn is_known(key: &str) -> bool {
 /// A handler runs once for each state of its node, and is quicker to run than to optimise. The code of a design runs in
 /// every step of the search.
 pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
-    // Without link-time optimisation, nothing is inlined from one unit into another.
-    let speed: &[&str] = if has_design { &["-Copt-level=3", "-Ccodegen-units=1"] } else { &["-Copt-level=1"] };
-    speed.iter().chain(&["-Cstrip=debuginfo"]).map(|option| (*option).to_owned()).chain(options_of_checks()).collect()
+    let own = if has_design {
+        OF_DESIGN.map(str::to_owned).to_vec()
+    } else {
+        ["-Copt-level=1".to_owned()].into_iter().chain(options_of_checks()).collect()
+    };
+    own.into_iter().chain(["-Cstrip=debuginfo".to_owned()]).collect()
 }
 
 fn options_of_checks() -> [String; 2] {
@@ -63,7 +80,7 @@ pub(super) fn options(package: &Package, variables: &Variables) -> Result<Vec<St
         options.push(format!("-C{option}={value}"));
     }
     options.extend(options_of_checks());
-    // Its default depends on whether the build is incremental, and a direct one always is.
+    // Its default depends on whether the build is incremental, and a direct one of a crate is.
     options.extend(setting(package, variables, "codegen-units")?.map(|count| format!("-Ccodegen-units={count}")));
     if options.iter().any(|option| option == "-Cdebuginfo=0") {
         options.push("-Cstrip=debuginfo".to_owned());

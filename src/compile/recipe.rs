@@ -29,6 +29,8 @@ pub(super) struct Recipe {
     pub(super) library: Option<PathBuf>,
     pub(super) edition: String,
     pub(super) options: Vec<String>,
+    /// Whether a build reuses parts of the last one. That makes the compiler inline less, and one unit has nothing to reuse.
+    pub(super) is_incremental: bool,
     pub(super) variables: BTreeMap<String, String>,
     /// Those of the engine's libraries that the code may name.
     pub(super) dependencies: Vec<&'static str>,
@@ -52,13 +54,15 @@ impl Recipe {
             }
         }
 
+        let has_design = outline.is_some_and(|outline| outline.has_design());
         Ok(Self {
             title: file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             crate_name: Launch::CRATE_OF_FILE.to_owned(),
             main: file.file_name().unwrap_or_default().into(),
             library: None,
             edition: "2024".to_owned(),
-            options: profile::options_of_file(outline.is_some_and(|outline| outline.has_design())),
+            options: profile::options_of_file(has_design),
+            is_incremental: !has_design,
             variables,
             dependencies: LIBRARIES.to_vec(),
             origin: None,
@@ -84,6 +88,7 @@ impl Recipe {
             library: package.folder.join(LIBRARY_ROOT).is_file().then(|| LIBRARY_ROOT.into()),
             edition: edition.ok_or_else(|| NeedsCargo::Key("package.edition".to_owned()))?.to_owned(),
             options: profile::options(package, variables)?,
+            is_incremental: true,
             variables: configuration.environment().into_iter().chain(manifest::variables(package)).collect(),
             dependencies: manifest::dependencies(package, &origin)?,
             origin: (!is_own).then_some(origin),

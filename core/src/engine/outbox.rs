@@ -4,7 +4,8 @@ use super::block::Block;
 use super::deposit::Deposit;
 use super::expand::Expander;
 use super::key::{Key, SHARD_COUNT, mix, shard_of, unmarked};
-use super::packing::MARK;
+use super::packing::{MARK, Packing};
+use super::visited::VisitedNumbers;
 use crate::system::{BATCH_STATES, Batch};
 
 /// The maximum size of the filter of recent keys. It should fit in the CPU's second-level cache.
@@ -18,8 +19,8 @@ pub(super) struct Outbox<const N: usize> {
     pub(super) keys: [Vec<Key<N>>; SHARD_COUNT],
     /// A direct-mapped cache of keys that were posted. Neighbouring states have many successors in common.
     recent: Vec<Key<N>>,
-    /// In a system that numbers its states: one bit for each number, which is set if that state was posted.
-    posted_numbers: Vec<u64>,
+    /// With [`VisitedNumbers`]: the keys that are new, and never wait for a shard. They are not mixed.
+    pub(super) fresh: Vec<Key<N>>,
     batch: Batch,
     /// The limbs of the current block's keys.
     states: Vec<u64>,
@@ -32,11 +33,17 @@ impl<const N: usize> Outbox<N> {
     pub(super) fn new(word_count: usize) -> Self {
         let keys = [const { Vec::new() }; SHARD_COUNT];
         let batch = Batch::new(word_count);
-        Self { keys, recent: Vec::new(), posted_numbers: Vec::new(), batch, states: Vec::new(), successors: Vec::new() }
+        Self { keys, recent: Vec::new(), fresh: Vec::new(), batch, states: Vec::new(), successors: Vec::new() }
     }
 
-    /// Posts the successors of all states of a block.
-    pub(super) fn expand(&mut self, block: &Block, deposit: &Deposit<N>, expander: &mut Expander<'_>) {
+    /// Posts the successors of all states of a block. With `numbers`, it inserts them at once.
+    pub(super) fn expand(
+        &mut self,
+        block: &Block,
+        deposit: &Deposit<N>,
+        numbers: Option<&VisitedNumbers>,
+        expander: &mut Expander<'_>,
+    ) {
         let mut limbs = std::mem::take(&mut self.states);
         let packing = &deposit.packing;
         block.read(N, &mut limbs);
@@ -44,33 +51,34 @@ impl<const N: usize> Outbox<N> {
             self.batch.state_count = states.len();
             packing.unpack_all(states.as_flattened(), &mut self.batch.words);
             expander.expand_batch(&mut self.batch);
-            if expander.has_numbered_states() {
-                self.drop_posted_numbers();
+            if let Some(numbers) = numbers {
+                // A number without room is held, and inserted when it is posted.
+                let largest = packing.largest(0);
+                self.batch.retain_choices(|number| number > largest || numbers.insert(number));
             }
+
             if !self.make_keys(states, deposit) {
                 expander.hold_misfits(&mut self.batch, packing);
                 self.make_keys(states, deposit);
             }
-            self.post_successors();
+
+            if numbers.is_some() {
+                // A step that is held has lost its edit.
+                self.fresh.extend(self.batch.edits[0].iter().map(|edit| self.successors[edit.step_ix as usize]));
+            } else {
+                self.post_successors();
+            }
         }
         self.states = limbs;
     }
 
-    /// Removes the steps to states that this thread has posted before. A bit is cheaper to test than the visited set.
-    #[inline(never)]
-    fn drop_posted_numbers(&mut self) {
-        let posted = &mut self.posted_numbers;
-        self.batch.retain_choices(|number| {
-            let word_ix = (number / u64::BITS) as usize;
-            if word_ix >= posted.len() {
-                posted.resize(word_ix + 1, 0);
-            }
-
-            let bit = 1 << (number % u64::BITS);
-            let is_first = posted[word_ix] & bit == 0;
-            posted[word_ix] |= bit;
-            is_first
-        });
+    /// Inserts numbered states, which have these keys.
+    pub(super) fn insert_numbered(&mut self, keys: &[Key<N>], packing: &Packing, numbers: &VisitedNumbers) {
+        for keys in keys.chunks(BATCH_STATES) {
+            packing.unpack_all(keys.as_flattened(), &mut self.batch.words);
+            let new = keys.iter().zip(&self.batch.words[0]).filter(|(_, number)| numbers.insert(**number));
+            self.fresh.extend(new.map(|(key, _)| *key));
+        }
     }
 
     /// Computes the keys of the batch's successors. Returns whether all words have room.
@@ -116,8 +124,8 @@ impl<const N: usize> Outbox<N> {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        let lists = self.keys.iter().chain([&self.recent, &self.successors]);
+        let lists = self.keys.iter().chain([&self.recent, &self.successors, &self.fresh]);
         let key_bytes = lists.map(Vec::capacity).sum::<usize>() * size_of::<Key<N>>();
-        key_bytes + size_of_val(&self.posted_numbers[..]) + self.batch.bytes()
+        key_bytes + self.batch.bytes()
     }
 }

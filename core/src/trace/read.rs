@@ -175,7 +175,7 @@ mod tests {
         {
           "format": "quorate-trace",
           "version": 1,
-          "quorate": "0.9.0",
+          "quorate": "0.10.0",
           "instance": {
             "protocol": "lease",
             "params": {
@@ -368,11 +368,11 @@ mod tests {
     fn version_error_names_both_versions() {
         insta::assert_snapshot!(
             message("{\"format\": \"quorate-trace\", \"version\": 2}"),
-            @"a.json: version 2 of the trace format; quorate 0.9.0 reads version 1"
+            @"a.json: version 2 of the trace format; quorate 0.10.0 reads version 1"
         );
         insta::assert_snapshot!(
             message("{\"format\": \"quorate-trace\", \"version\": \"x\"}"),
-            @r#"a.json: version "x" of the trace format; quorate 0.9.0 reads version 1"#
+            @r#"a.json: version "x" of the trace format; quorate 0.10.0 reads version 1"#
         );
     }
 

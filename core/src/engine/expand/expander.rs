@@ -86,11 +86,6 @@ impl Expander<'_> {
         }
     }
 
-    /// Whether each step is a [choice](Batch::add_choices) of a number, which alone identifies the next state.
-    pub(in crate::engine) fn has_numbered_states(&self) -> bool {
-        self.dictionary.is_none() && self.system.internals().recorded.is_some()
-    }
-
     /// Moves the successors with a word that has no room in the packing from an expanded batch to the tally.
     ///
     /// # Panics

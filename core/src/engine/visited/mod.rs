@@ -1,12 +1,14 @@
 //! The visited set and the keys that wait for insertion, for any key width.
 
 mod cells;
+mod numbers;
 mod shard;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use self::cells::widths;
+pub(super) use self::numbers::VisitedNumbers;
 use self::shard::Shard;
 use super::block::{Block, sorted_blocks};
 use super::deposit::Deposit;
@@ -74,7 +76,7 @@ pub(super) trait Visited: Send + Sync {
 
     fn take_fresh(&mut self) -> Vec<Block>;
 
-    /// Empties the set, but keeps the posted keys. Fresh keys must have been taken.
+    /// Empties the shards, but keeps the posted keys. Fresh keys must have been taken.
     fn clear(&mut self);
 
     /// Switches to a packing of the same family. Returns a replacement set if it has more limbs.
@@ -87,9 +89,12 @@ pub(super) trait Visited: Send + Sync {
     fn round_bytes(&self) -> usize;
 }
 
-/// An empty set for keys of that packing.
-pub(super) fn visited(packing: &Arc<Packing>) -> Box<dyn Visited> {
-    for_limb_count!(packing.limb_count, N => Box::new(Shards::<N>::of(empty_shards(packing), packing)))
+/// An empty set for the states of a system, as keys of that packing.
+pub(super) fn visited(system: &dyn TransitionSystem, packing: &Arc<Packing>) -> Box<dyn Visited> {
+    // Each step of such a system is a choice of a number, which alone identifies the next state. Each process would have
+    // other numbers, so its search is never distributed.
+    let numbers = system.internals().recorded.map(|_| VisitedNumbers::default());
+    for_limb_count!(packing.limb_count, N => Box::new(Shards::<N>::of(empty_shards(packing), numbers, packing)))
 }
 
 #[inline(never)]
@@ -103,13 +108,15 @@ struct Shards<const N: usize> {
     shards: Vec<Shard<N>>,
     /// By thread.
     outboxes: Vec<Outbox<N>>,
+    /// If the system numbers its states. The shards then stay empty.
+    numbers: Option<VisitedNumbers>,
 }
 
 impl<const N: usize> Shards<N> {
     #[inline(never)]
-    fn of(shards: Vec<Shard<N>>, packing: &Arc<Packing>) -> Self {
+    fn of(shards: Vec<Shard<N>>, numbers: Option<VisitedNumbers>, packing: &Arc<Packing>) -> Self {
         let outboxes = (0..parallel::thread_count()).map(|_| Outbox::new(packing.word_count())).collect();
-        Self { deposit: Deposit::new(packing), shards, outboxes }
+        Self { deposit: Deposit::new(packing), shards, outboxes, numbers }
     }
 
     fn widened_to<const M: usize>(&mut self, packing: &Arc<Packing>) -> Box<dyn Visited> {
@@ -119,7 +126,7 @@ impl<const N: usize> Shards<N> {
         }
         // One by one, so that the set is never in memory twice.
         let shards = self.shards.drain(..).map(|shard| shard.widened(widths(packing))).collect();
-        let mut wider = Shards::<M>::of(shards, packing);
+        let mut wider = Shards::<M>::of(shards, self.numbers.take(), packing);
         wider.import(&self.export(Share::ALL));
         Box::new(wider)
     }
@@ -128,19 +135,28 @@ impl<const N: usize> Shards<N> {
 impl<const N: usize> Visited for Shards<N> {
     fn expand(&mut self, work: &Work<'_>) -> Vec<Tally> {
         let outboxes = self.outboxes.iter_mut().take(work.blocks.len());
-        parallel::map(outboxes, |outbox| work.run(&mut |block, expander| outbox.expand(block, &self.deposit, expander)))
+        parallel::map(outboxes, |outbox| {
+            work.run(&mut |block, expander| outbox.expand(block, &self.deposit, self.numbers.as_ref(), expander))
+        })
     }
 
     fn post(&mut self, state: &[Word]) {
         let mut key = padded(&[MARK]);
         assert!(self.deposit.packing.pack(state, &mut key), "the packing was widened for this state");
-        self.outboxes[0].post(mix(&key));
+        match &self.numbers {
+            Some(numbers) => self.outboxes[0].fresh.extend(numbers.insert(state[0]).then_some(key)),
+            None => self.outboxes[0].post(mix(&key)),
+        }
     }
 
     fn post_block(&mut self, block: &Block, share: Share) {
         let mut limbs = Vec::new();
         let shards = share.shards();
         block.read(N, &mut limbs);
+        if let Some(numbers) = &self.numbers {
+            return self.outboxes[0].insert_numbered(limbs.as_chunks::<N>().0, &self.deposit.packing, numbers);
+        }
+
         for mixed in limbs.as_chunks::<N>().0.iter().map(mix) {
             if shards.contains(&shard_of(&mixed)) {
                 self.outboxes[0].post(mixed);
@@ -184,12 +200,14 @@ impl<const N: usize> Visited for Shards<N> {
     }
 
     fn fresh_count(&self) -> usize {
-        self.shards.iter().map(Shard::fresh_count).sum()
+        let numbered: usize = self.outboxes.iter().map(|outbox| outbox.fresh.len()).sum();
+        self.shards.iter().map(Shard::fresh_count).sum::<usize>() + numbered
     }
 
     fn take_fresh(&mut self) -> Vec<Block> {
         let mut keys = Vec::with_capacity(self.fresh_count());
         self.shards.iter_mut().for_each(|shard| shard.take_fresh(&mut keys));
+        self.outboxes.iter_mut().for_each(|outbox| keys.append(&mut outbox.fresh));
         let part_count = (keys.len() / WORTH_SHARING).clamp(1, self.outboxes.len());
         sort_parts(split_by_size(&mut keys, part_count), N)
     }
@@ -213,7 +231,7 @@ impl<const N: usize> Visited for Shards<N> {
     }
 
     fn bytes(&self) -> usize {
-        self.shards.iter().map(Shard::bytes).sum()
+        self.shards.iter().map(Shard::bytes).sum::<usize>() + self.numbers.as_ref().map_or(0, VisitedNumbers::bytes)
     }
 
     fn round_bytes(&self) -> usize {

@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 use super::declaration::{DesignModel, Fair};
 use super::machine::Machine;
 use super::stage::Stage;
+use crate::cancel;
 use crate::foreign::presenter::text_of;
 use crate::hash_maps::REPEATS_MAX;
 use crate::refusal::Refusal;
@@ -24,7 +25,9 @@ const REPEATED_STATES_MAX: usize = 64;
 pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Result<(), String> {
     let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned());
     let mut done_count = 0;
-    while let Some(stage) = stages.get(done_count).cloned() {
+
+    // After a signal no search follows, and this test can take long if states are large.
+    while let Some(stage) = stages.get(done_count).filter(|_| !cancel::is_signalled()).cloned() {
         require_one_result(machine, &stage, 1).map_err(|refusal| refusal.to_string())?;
 
         if stages.len() < REPEATED_STATES_MAX {

@@ -32,6 +32,8 @@ pub(super) const CANDIDATES_MIN: usize = 32;
 const STATES_PER_POLL: usize = 32;
 /// The engine divides a level into thousands of states. A thread that gets none of them can take so many of a batch.
 const SHARE_STATES: usize = 32;
+/// While so many parents are expanded, as many of the next ones are on their way to the processor's cache.
+const PREFETCHED_STATES: usize = 8;
 
 /// A state that has just got its number.
 pub(super) type NewStage<M> = (Word, Arc<Stage<<M as stateright::Model>::State>>);
@@ -120,6 +122,11 @@ impl<M: DesignModel> Graph<M> {
             results.push(result);
         }
         results
+    }
+
+    /// See [`States::free_in_background`].
+    pub(super) fn free_in_background(&mut self) {
+        self.states.free_in_background();
     }
 
     pub(super) fn table_bytes(&self) -> usize {
@@ -212,8 +219,9 @@ impl<'a, M: DesignModel> Expansion<'a, M> {
     #[inline]
     pub(super) fn parent(&self, state_ix: usize) -> Arc<Stage<M::State>> {
         // They have waited for a whole level, so none is in the processor's cache.
-        if state_ix.is_multiple_of(SHARE_STATES) {
-            self.graph.prefetch_states(&self.parents[state_ix..self.parents.len().min(state_ix + SHARE_STATES)]);
+        if state_ix.is_multiple_of(PREFETCHED_STATES) {
+            let later = self.parents.get(state_ix + PREFETCHED_STATES..).unwrap_or_default();
+            self.graph.prefetch_states(&later[..later.len().min(PREFETCHED_STATES)]);
         }
         self.graph.get(self.parents[state_ix])
     }

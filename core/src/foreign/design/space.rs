@@ -215,6 +215,12 @@ impl<'a, M: Checkable> PlainSpace<'a, M> {
     }
 }
 
+impl<M: Checkable> Drop for PlainSpace<'_, M> {
+    fn drop(&mut self) {
+        self.graph.free_in_background();
+    }
+}
+
 impl<M: Checkable> Space for PlainSpace<'_, M> {
     fn word_count(&self) -> usize {
         1

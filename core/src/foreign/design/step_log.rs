@@ -14,6 +14,10 @@ use crate::system::Word;
 
 /// A search with more steps needs its memory for states, and forgets the log.
 const BYTES_MAX: usize = 256 << 20;
+/// The lowest bits of a number in the log count its bytes.
+const LENGTH_BITS: u32 = 3;
+/// For a difference of two words, one bit that says which it is, and the length.
+const NUMBER_BYTES_MAX: usize = 5;
 
 pub(super) struct StepLog {
     /// `None` if it would lack some steps.
@@ -80,23 +84,28 @@ impl StepLog {
 
 /// Writes the differences between one step and the next. The lowest bit of a number says whether it is about the first
 /// state, which is left out while it stays the same.
+///
+/// No branch depends on a difference, because the processor could not predict it.
 fn encode(steps: impl ExactSizeIterator<Item = [Word; 2]>) -> Box<[u8]> {
-    let mut bytes = Vec::with_capacity(4 * steps.len());
+    let mut bytes = vec![0; 2 * NUMBER_BYTES_MAX * steps.len() + size_of::<u64>()];
+    let mut end = 0;
     let mut last = [0; 2];
     for step in steps {
-        if step[0] != last[0] {
-            push_varint(&mut bytes, zigzag(step[0].wrapping_sub(last[0])) << 1 | 1);
-        }
-        push_varint(&mut bytes, zigzag(step[1].wrapping_sub(last[1])) << 1);
+        let [from, to] = [0, 1].map(|ix| zigzag(step[ix].wrapping_sub(last[ix])));
+        end += write_number(&mut bytes[end..], from << 1 | 1) * usize::from(from != 0);
+        end += write_number(&mut bytes[end..], to << 1);
         last = step;
     }
-    bytes.as_slice().into()
+    bytes[..end].into()
 }
 
-fn decode(bytes: &[u8], mut take: impl FnMut([Word; 2])) {
+fn decode(mut bytes: &[u8], mut take: impl FnMut([Word; 2])) {
     let mut step: [Word; 2] = [0; 2];
-    for varint in bytes.split_inclusive(|byte| *byte < 0x80) {
-        let number = varint.iter().rfold(0, |number, byte| number << 7 | u64::from(byte & 0x7f));
+    while let Some(first) = bytes.first() {
+        let written;
+        (written, bytes) = bytes.split_at(usize::from(first % (1 << LENGTH_BITS)));
+        let number = written.iter().rfold(0, |number, byte| number << u8::BITS | u64::from(*byte)) >> LENGTH_BITS;
+
         let difference = from_zigzag(number >> 1);
         if number & 1 == 1 {
             step[0] = step[0].wrapping_add(difference);
@@ -107,14 +116,12 @@ fn decode(bytes: &[u8], mut take: impl FnMut([Word; 2])) {
     }
 }
 
-/// LEB128: seven bits in each byte, and the highest bit set in all bytes but the last.
+/// Writes a number above the count of its bytes, and returns that count. It overwrites eight bytes.
 #[inline]
-fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        bytes.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number as u8);
+fn write_number(bytes: &mut [u8], number: u64) -> usize {
+    let length = (number << LENGTH_BITS | 1).ilog2() / u8::BITS + 1;
+    bytes[..size_of::<u64>()].copy_from_slice(&(number << LENGTH_BITS | u64::from(length)).to_le_bytes());
+    length as usize
 }
 
 /// Maps the differences 0, -1, 1 and -2 to 0, 1, 2 and 3.

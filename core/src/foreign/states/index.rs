@@ -2,6 +2,8 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use prefetch_index::prefetch_index;
+
 use crate::system::Word;
 
 /// So many slots fill one line of the processor's cache.
@@ -64,11 +66,10 @@ impl Index {
         if place + 1 == self.buckets.len() { 0 } else { place + 1 }
     }
 
-    /// Brings the buckets of these tags into the processor's cache. No load waits for another, so their misses overlap.
+    /// Starts to bring the bucket of a tag into the processor's cache.
     #[inline]
-    pub(super) fn prefetch(&self, tags: impl Iterator<Item = u32>) {
-        let firsts = tags.map(|tag| self.buckets[self.home(tag)].tags[0].load(Ordering::Relaxed));
-        std::hint::black_box(firsts.fold(0, |all, first| all | first));
+    pub(super) fn prefetch(&self, tag: u32) {
+        prefetch_index(&self.buckets, self.home(tag));
     }
 
     /// The first state with this tag for which `is_it` is true.

@@ -50,13 +50,15 @@ use crate::store::long_hash_of;
 use crate::system::Word;
 
 /// The cache grows unless there are at least this many lookups for each state that is rebuilt to be compared.
-const LOOKUPS_PER_REBUILD: usize = 16;
+const LOOKUPS_PER_REBUILD: usize = 128;
 /// It also grows once callers have had every state rebuilt so many times. A single pass over the states needs no cache.
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
 const GROWTH_PER_REBUILD: usize = 2;
 /// So many states are encoded before the first of them is hashed. Reading bytes that were just written stalls the processor.
 const ENCODED_TOGETHER: usize = 8;
+/// Fewer states are not worth a thread to free them.
+const FREED_IN_BACKGROUND_MIN: usize = 1 << 14;
 
 /// Identifies states, and computes one again from its origin.
 pub(super) trait Derivation {
@@ -183,8 +185,8 @@ impl<D: Derivation> States<D> {
         Key::of(state, self.derivation.encode(state, encoder), encoder)
     }
 
-    /// Replaces the keys of the candidates.
-    fn compute_keys(&self, Candidates { states, keys, encoder, .. }: &mut Candidates<D::State>) {
+    /// Replaces the keys of the candidates. Their buckets are on the way to the processor's cache afterwards.
+    fn compute_keys(&self, index: &Index, Candidates { states, keys, encoder, .. }: &mut Candidates<D::State>) {
         keys.clear();
         let mut encodings = [const { None }; ENCODED_TOGETHER];
         for group in states.chunks(ENCODED_TOGETHER) {
@@ -193,7 +195,9 @@ impl<D: Derivation> States<D> {
                 *encoding = self.derivation.encode(state, encoder);
             }
             for (state, encoding) in group.iter().zip(&encodings) {
-                keys.push(Key::of(state, encoding.clone(), encoder));
+                let key = Key::of(state, encoding.clone(), encoder);
+                index.prefetch(key.tag);
+                keys.push(key);
             }
         }
     }
@@ -215,9 +219,11 @@ impl<D: Derivation> States<D> {
 
     /// Gives each candidate the next number, unless it has one.
     pub(super) fn number(&self, candidates: &mut Candidates<D::State>, keep: Keep) {
-        self.compute_keys(candidates);
+        let index = self.index.read();
+        self.compute_keys(&index, candidates);
         let first_unseen = self.records.len() as Word;
-        self.drop_known(candidates);
+        self.drop_known(&index, candidates, first_unseen);
+        drop(index);
 
         candidates.new.clear();
         if !candidates.unknown.is_empty() {
@@ -226,17 +232,17 @@ impl<D: Derivation> States<D> {
         candidates.origins.clear();
     }
 
-    /// Looks the candidates up. One that is known gets its number, and the others move to the unknown ones.
-    fn drop_known(&self, Candidates { states, keys, unknown, numbers, .. }: &mut Candidates<D::State>) {
+    /// Looks the candidates up among the states below `first_unseen`. One that is known gets its number, and the others move to
+    /// the unknown ones.
+    fn drop_known(&self, index: &Index, candidates: &mut Candidates<D::State>, first_unseen: Word) {
+        let Candidates { states, keys, unknown, numbers, .. } = candidates;
         self.lookup_count.fetch_add(keys.len(), Ordering::Relaxed);
-        let index = self.index.read();
-        index.prefetch(keys.iter().map(|key| key.tag));
 
         numbers.clear();
         numbers.resize(keys.len(), INITIAL);
         for (candidate_ix, ((state, key), number)) in states.drain(..).zip(&*keys).zip(numbers).enumerate() {
             let mut alike_count = 0;
-            match self.find(&index, *key, &state, 0, &mut alike_count) {
+            match self.find(index, *key, &state, 0..first_unseen, &mut alike_count) {
                 Some(known) => *number = known,
                 None => unknown.push(Unknown { candidate_ix, state: Arc::new(state), alike_count }),
             }
@@ -257,7 +263,7 @@ impl<D: Derivation> States<D> {
 
         for Unknown { candidate_ix, state, mut alike_count } in unknown.drain(..) {
             let key = keys[candidate_ix];
-            if let Some(known) = self.find(&index, key, &state, first_unseen, &mut alike_count) {
+            if let Some(known) = self.find(&index, key, &state, first_unseen..INITIAL, &mut alike_count) {
                 numbers[candidate_ix] = known;
                 duplicates.push(state);
             } else {
@@ -300,14 +306,21 @@ impl<D: Derivation> States<D> {
         })
     }
 
-    /// The number of a state, if that is at least `first`. It counts the other such states with its hash.
+    /// The number of a state, if that is `among` these. It counts the other such states with its hash.
     #[inline(always)]
-    fn find(&self, index: &Index, key: Key, state: &D::State, first: Word, alike_count: &mut usize) -> Option<Word> {
+    fn find(
+        &self,
+        index: &Index,
+        key: Key,
+        state: &D::State,
+        among: Range<Word>,
+        alike_count: &mut usize,
+    ) -> Option<Word> {
         index.find(
             key.tag,
             #[inline(always)]
             |number| {
-                let has_hash = number >= first && self.records.hash(number) == key.hash;
+                let has_hash = among.contains(&number) && self.records.hash(number) == key.hash;
                 let is_it = has_hash && (key.is_fingerprint || self.confirm(number, state));
                 *alike_count += usize::from(has_hash && !is_it);
                 is_it
@@ -336,7 +349,8 @@ impl<D: Derivation> States<D> {
 
     /// Prepares the processor's cache for looking these keys up.
     pub(super) fn prefetch_keys(&self, keys: &[Key]) {
-        self.index.read().prefetch(keys.iter().map(|key| key.tag));
+        let index = self.index.read();
+        keys.iter().for_each(|key| index.prefetch(key.tag));
     }
 
     /// Prepares the processor's cache for [getting](Self::get) these states.
@@ -407,6 +421,18 @@ impl<D: Derivation> States<D> {
     /// Like [`release`](Self::release), but the states stay for a while.
     pub(super) fn release_soon(&self, numbers: &[Word]) {
         self.window.release_soon(numbers);
+    }
+
+    /// Frees the states on another thread. That can take a tenth of the time of their search, and need not delay its result.
+    pub(super) fn free_in_background(&mut self)
+    where
+        D::State: Send + Sync + 'static,
+    {
+        let window = std::mem::take(&mut self.window);
+        if self.len() >= FREED_IN_BACKGROUND_MIN {
+            // If no thread can be started, they are freed here.
+            let _ = std::thread::Builder::new().spawn(move || drop(window));
+        }
     }
 
     /// Unlike a number, it is the same with any threads.

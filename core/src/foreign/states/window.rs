@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
+use prefetch_index::prefetch_index;
 use smallvec::SmallVec;
 
 use super::contended::Contended;
@@ -78,12 +79,13 @@ impl<S> Window<S> {
         self.pages.get(page_ix)?.lock().as_ref()?.cells[place].as_ref().map(look)
     }
 
-    /// Brings states into the processor's cache. No load waits for another, so their misses overlap.
+    /// Starts to bring states into the processor's cache.
     pub(super) fn prefetch(&self, numbers: &[Word]) {
         for (page_ix, places) in by_page(numbers) {
             if let Some(page) = self.pages.cell(page_ix).lock().as_ref() {
-                let counts = places.filter_map(|place| page.cells[place].as_ref().map(Arc::strong_count));
-                std::hint::black_box(counts.fold(0, |all, count| all | count));
+                for state in places.filter_map(|place| page.cells[place].as_deref()) {
+                    prefetch_index(std::slice::from_ref(state), 0);
+                }
             }
         }
     }
