@@ -4,7 +4,7 @@
 //! {
 //!   "format": "quorate-report",
 //!   "version": 1,
-//!   "quorate": "0.9.0",
+//!   "quorate": "0.10.0",
 //!   "command": "quorate check --output json",
 //!   "exit": { "code": 1, "word": "differs" },
 //!   "elapsed_us": 120000,

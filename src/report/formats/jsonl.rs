@@ -2,7 +2,7 @@
 //!
 //! ```json
 //! {"type":"check","format":"quorate-lines","version":1,"check":{ … as in the report … }}
-//! {"type":"run","format":"quorate-lines","version":1,"quorate":"0.9.0","exit":{"code":0,"word":"expected"},"elapsed_us":1,"checks":1}
+//! {"type":"run","format":"quorate-lines","version":1,"quorate":"0.10.0","exit":{"code":0,"word":"expected"},"elapsed_us":1,"checks":1}
 //! ```
 //!
 //! A reader that finds no line of type `run` knows that the run did not finish.
