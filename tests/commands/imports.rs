@@ -450,7 +450,7 @@ fn assert_layers(folder: &str, module: &str, layers: &[&str]) {
 
 #[test]
 fn layers_of_the_cluster_import_only_lower_ones() {
-    assert_layers("core/src", "cluster", &["rules", "nodes", "words", "orbits", "judge", "steps"]);
+    assert_layers("core/src", "cluster", &["rules", "nodes", "words", "orbits", "judge", "pruning", "steps"]);
 }
 
 #[test]

@@ -264,6 +264,7 @@
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
+//! | `pruning` | `Pruner`: states without the calls that no node awaits |
 //! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
 //! | `orbits` | `Orbits`: images and representatives under symmetry |
 //! | `words` | `Words`: inboxes, and pairs of a node's state and inbox |
@@ -291,6 +292,7 @@ mod missed;
 mod nodes;
 mod of_protocol;
 mod orbits;
+mod pruning;
 mod rules;
 mod star;
 mod stepping;

@@ -28,8 +28,8 @@ use super::checkpoint::{follows_rules_of, restore, save};
 use super::explain::{action, action_of_step, snapshot};
 use super::judge::vacuity;
 use super::missed::Missed;
+use super::pruning::Calls;
 use super::rules::Merged;
-use super::steps::Calls;
 use super::verify::{audit, confirm_reductions};
 use crate::model::{Edition, Environment};
 use crate::running::{caught, quietly};
@@ -355,11 +355,15 @@ impl Instantiated for AnyCluster {
     }
 
     fn pruned(&self, state: &[Word]) -> Box<[Word]> {
-        self.steps.pruned(state)
+        let mut pruned = Box::<[Word]>::from(state);
+        if let Some(pruner) = self.steps.pruner() {
+            pruner.prune_state(self.steps.words(), &mut pruned);
+        }
+        pruned
     }
 
     fn pruning_outcome(&self) -> Pruned {
-        self.steps.pruning_outcome()
+        self.steps.pruner().map(|pruner| pruner.outcome(self.steps.words())).unwrap_or_default()
     }
 
     fn with_former_names(&self) -> Vec<Box<dyn Explain>> {

@@ -4,8 +4,8 @@ use super::block::Block;
 use super::deposit::Deposit;
 use super::expand::Expander;
 use super::key::{Key, SHARD_COUNT, mix, shard_of, unmarked};
+use super::numbers::VisitedNumbers;
 use super::packing::{MARK, Packing};
-use super::visited::VisitedNumbers;
 use crate::system::{BATCH_STATES, Batch};
 
 /// The maximum size of the filter of recent keys. It should fit in the CPU's second-level cache.

@@ -380,7 +380,7 @@ mod tests {
     fn a_member_that_is_missing_or_wrong_is_named_with_its_place() {
         insta::assert_snapshot!(
             message(&without("steps")),
-            @"a.json:1:991: not a trace of version 1: missing field `steps`"
+            @"a.json:1:992: not a trace of version 1: missing field `steps`"
         );
         let text = text();
         insta::assert_snapshot!(

@@ -45,10 +45,11 @@ impl Inspected for Decoupled {
         (Guard::SymmetricHubs, Family::Quorums, 44),
         (Guard::Pruning(PruningRule::Orphans), Family::Quorums, 21),
         (Guard::Pruning(PruningRule::AbandoningEchoes), Family::Quorums, 17),
-        (Guard::Pruning(PruningRule::OwnCalls), Family::Quorums, 43),
+        (Guard::Pruning(PruningRule::OwnCalls), Family::Quorums, 234),
         (Guard::Pruning(PruningRule::PromptAnswers), Family::Quorums, 9),
         (Guard::Pruning(PruningRule::LastingCrashes), Family::Quorums, 50),
         (Guard::Pruning(PruningRule::UnnoticedLosses), Family::Quorums, 135),
+        (Guard::Pruning(PruningRule::NamedRestarts), Family::Quorums, 140),
     ];
 
     fn case_count(family: Family) -> u32 {

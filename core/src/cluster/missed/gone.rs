@@ -8,6 +8,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::cancel;
 use crate::cluster::nodes::{Logged, NodeEvent, entries};
+use crate::cluster::pruning::StepPruner;
 use crate::cluster::rules::message_of;
 use crate::cluster::steps::Steps;
 use crate::cluster::words::Words;
@@ -47,7 +48,7 @@ impl Gone {
                 seen[node].edges.push((state, after));
             }
         }
-        for (node, state, pruned) in steps.pruned_states() {
+        for (node, state, pruned) in steps.pruner().into_iter().flat_map(StepPruner::pruned_states) {
             seen[node].edges.push((state, pruned));
         }
 

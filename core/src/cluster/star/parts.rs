@@ -6,8 +6,8 @@ use smallvec::SmallVec;
 
 use crate::behaviour::Reads;
 use crate::cluster::judge::Judge;
+use crate::cluster::pruning::{AbandonedIx, Inboxes, NoticedLosses, Pruner};
 use crate::cluster::rules::{left_of, message_of, with_message};
-use crate::cluster::steps::{AbandonedIx, Inboxes, NoticedLosses, Pruner};
 use crate::cluster::words::Words;
 use crate::store::grown;
 use crate::system::{Budgets, Centre, Exchange, Part, Pruning, PruningRule, Word};

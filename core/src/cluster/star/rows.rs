@@ -5,8 +5,9 @@ use rustc_hash::FxBuildHasher;
 
 use super::parts::{Parts, State};
 use crate::cluster::nodes::NodeEvent;
+use crate::cluster::pruning::AbandonedIx;
 use crate::cluster::rules::Cost;
-use crate::cluster::steps::{AbandonedIx, Delivery, Move, Steps, read_moves};
+use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
 use crate::system::{
     Centre, Conflict, Dependence, Echo, FairInstance, FreeTimeouts, Owed, Part, StarMove, StarRow, StepKind,
     Successors, Word,
@@ -137,7 +138,7 @@ impl<'a> Rows<'a> {
         })
     }
 
-    /// Adds the loss of a message that is [pruned](crate::cluster::steps::Pruner), for each link on which that would free a timer.
+    /// Adds the loss of a message that is [pruned](crate::cluster::pruning), for each link on which that would free a timer.
     fn add_unseen_losses(&mut self, parts: &mut Parts<'_>, here: &Projection, row: &mut StarRow) {
         let hubs = parts.hubs().to_vec();
         for (at, &hub) in hubs.iter().enumerate() {
@@ -181,7 +182,7 @@ impl<'a> Rows<'a> {
             return;
         };
         if let Some(pruner) = parts.pruner() {
-            pruner.verify_step(steps.words(), node, here.state[node], step);
+            pruner.verify_step(steps.words(), here.state[node], step.taken_by(node));
         }
         let centre = parts.centre_of(&next);
         let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));

@@ -19,8 +19,9 @@ use smallvec::SmallVec;
 use super::answers::{Wait, can_recur};
 use super::bare::BareSteps;
 use super::wait_cycles::{WaitCycles, Waiting};
-use super::{Calls, Delivery, Move, Steps};
+use super::{Delivery, Move, Steps};
 use crate::behaviour::CallMessage;
+use crate::cluster::pruning::Calls;
 use crate::cluster::rules::{message_of, with_message};
 use crate::system::{
     BareStep, BareSystem, FairInstance, PropertySet, Receipt, StepKind, Successors, Uncovered, Wipe, Word,
@@ -85,7 +86,7 @@ impl<'a> HeldCalls<'a> {
             let mut described = self.plain.describe(node, word, &step, instance, offered);
             let is_handled = step.kind != StepKind::Drop && !step.kind.is_crash();
             described.keeps_request =
-                is_handled && taken.is_some_and(|message| self.calls.is_held(node, message, &step));
+                is_handled && taken.is_some_and(|message| self.calls.is_held(node, message, step.sends()));
             // Fairness does not demand the delivery of a message that is ignored.
             described.is_uncertain = offered.is_none() && step.delivery == Delivery::Ignored;
 

@@ -25,7 +25,6 @@
 //! | `wait_cycles` | whether a node repeats calls under one deadline |
 //! | `losses` | the losses that the assumption about resends excludes |
 //! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
-//! | `pruning` | states without the calls that no node awaits |
 //! | `bare`, `held` | the steps for one message at a time |
 //! | `shortcuts` | which rules have left out runs |
 
@@ -40,7 +39,6 @@ mod labels;
 mod liveness;
 mod losses;
 mod moves;
-mod pruning;
 mod repeats;
 mod rows;
 mod shortcuts;
@@ -49,19 +47,17 @@ mod transitions;
 mod wait_cycles;
 mod wait_outcomes;
 
-use parking_lot::Mutex;
-
 pub(crate) use self::bare::BareSteps;
 pub(crate) use self::global::GlobalStep;
 pub(crate) use self::held::HeldCalls;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
-pub(crate) use self::pruning::{AbandonedIx, Calls, Inboxes, NoticedLosses, Pruner};
 pub(crate) use self::shortcuts::{Shortcut, TakenShortcuts};
 pub(crate) use self::transitions::Step;
 use self::wait_outcomes::WaitOutcomes;
 use super::judge::Judge;
 use super::nodes::NodeGraphs;
+use super::pruning::StepPruner;
 use super::rules::{Layout, Rules};
 use super::words::Words;
 use crate::store::table::Table;
@@ -76,15 +72,14 @@ pub(crate) struct Steps {
     shortcuts: TakenShortcuts,
     wait_outcomes: WaitOutcomes,
     known_waits: KnownWaits,
-    /// If its steps prune. Only one thread searches such a cluster.
-    pruner: Option<Mutex<Pruner>>,
+    pruner: Option<StepPruner>,
 }
 
 impl Steps {
     pub(crate) fn new(judge: Judge) -> Self {
         Self {
             instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
-            pruner: Pruner::of_steps(judge.words()),
+            pruner: StepPruner::new(judge.words()),
             judge,
             shortcuts: TakenShortcuts::default(),
             wait_outcomes: WaitOutcomes::default(),
@@ -98,6 +93,11 @@ impl Steps {
 
     pub(crate) fn shortcuts(&self) -> &TakenShortcuts {
         &self.shortcuts
+    }
+
+    /// `None` unless its steps prune.
+    pub(crate) fn pruner(&self) -> Option<&StepPruner> {
+        self.pruner.as_ref()
     }
 
     pub(crate) fn words(&self) -> &Words {
@@ -118,7 +118,7 @@ impl Steps {
 
     /// Size of the tables of all layers in bytes, excluding heap memory owned by the values.
     pub(crate) fn table_bytes(&self) -> usize {
-        let of_pruner = self.pruner.as_ref().map_or(0, |pruner| pruner.lock().bytes());
+        let of_pruner = self.pruner.as_ref().map_or(0, StepPruner::bytes);
         self.judge.bytes() + self.instances.iter().map(Table::bytes).sum::<usize>() + of_pruner
     }
 }

@@ -23,6 +23,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use smallvec::SmallVec;
 
+use crate::cluster::pruning::TakenStep;
 use crate::cluster::rules::Within;
 use crate::cluster::words::Row;
 use crate::system::{StepKind, Word};
@@ -216,6 +217,11 @@ impl Move<'_> {
     pub(crate) fn place(&self) -> Option<usize> {
         let (kind, number) = self.begun();
         delivered(kind, number)
+    }
+
+    /// This move as a step of a node, for pruning.
+    pub(crate) fn taken_by(&self, node: usize) -> TakenStep<impl Iterator<Item = (usize, u32)>> {
+        TakenStep { node, kind: self.kind, place: self.place(), sends: self.sends() }
     }
 
     /// What it sends: receiver and bundle, each receiver once.

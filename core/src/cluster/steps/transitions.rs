@@ -205,7 +205,8 @@ impl Steps {
         // it become ordinary ones now.
         self.free_timers_after(node, state[node], step, &mut next);
 
-        if !out.is_unpruned() && !self.prune_step(node, step, state, &mut next) {
+        let pruner = self.pruner().filter(|_| !out.is_unpruned());
+        if pruner.is_some_and(|pruner| !pruner.prune_step(words, step.taken_by(node), state, &mut next)) {
             out.abandon();
             return false;
         }

@@ -1,20 +1,19 @@
 //! The visited set and the keys that wait for insertion, for any key width.
 
 mod cells;
-mod numbers;
 mod shard;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use self::cells::widths;
-pub(super) use self::numbers::VisitedNumbers;
 use self::shard::Shard;
 use super::block::{Block, sorted_blocks};
 use super::deposit::Deposit;
 use super::dictionary::Dictionary;
 use super::expand::{Expander, Open, Tally};
 use super::key::{Key, SHARD_COUNT, Share, for_limb_count, is_less, mix, padded, shard_of, sort};
+use super::numbers::VisitedNumbers;
 use super::outbox::Outbox;
 use super::packing::{MARK, Packing};
 use crate::memory::Meter;

@@ -72,7 +72,7 @@
 //!    that one can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs
 //!    another leaf, which can only add states. A proof also says whether a timer may stay set on a fair loop.
 //! 7. A state lacks the calls that a node has abandoned, and the messages to a node that is down for good. That keeps
-//!    every run, up to the names of calls: `cluster::steps::pruning` has the argument. If a finding does not replay, the
+//!    every run, up to the names of calls: `cluster::pruning` has the argument. If a finding does not replay, the
 //!    next round prunes nothing.
 //! 8. The centre has all that the assumptions read: the history, its own nodes, and their reading of each leaf. So 1
 //!    holds for blocked steps too, and a step that changes such a reading is a branch. Fairness requires no blocked

@@ -30,7 +30,7 @@
 //! 4. *No discarded run is open.* The rules of a cluster discard some runs, and [further searches](crate::settle) recover
 //!    them. Those read what the plain system has recorded, have no symmetry, and get a quota by the size of the plain search.
 //!    So this search gives up each property that would need one, and the plain search decides it as if this one had not run.
-//! 5. *Pruning keeps every run,* up to the names of calls: `cluster::steps::pruning` has the argument. No property of such a
+//! 5. *Pruning keeps every run,* up to the names of calls: `cluster::pruning` has the argument. No property of such a
 //!    round reads the messages in flight.
 //!
 //! A finding counts only after the same confirmation, and only if the plain system has its path, state by state. If that
@@ -41,9 +41,11 @@
 //!
 //! | file | answers |
 //! |---|---|
+//! | `guesses` | what a round merges |
 //! | `round` | how the full search runs on a quotient, and when it must end |
 //! | `prover`, `scope` | how rounds lead to verdicts; where the search applies |
 
+mod guesses;
 mod prover;
 mod round;
 mod scope;

@@ -1,41 +1,15 @@
-//! What does each round of the symmetric search merge, and which of its verdicts count?
+//! How does the symmetric search go from one round to the next, and which of its verdicts count?
 //!
 //! Each further round gives up an exchange, the pruning between two roles, or all pruning. So the rounds are few. The search
 //! gives up when nothing is left to merge.
 
+use super::guesses::{Guesses, pruning_outcome};
 use super::round::{RoundEnd, has_discarded_runs, search};
 use crate::engine::{Decisions, Path, StopReason, Verdict};
 use crate::proof::ending::with_ending;
 use crate::proof::replay::Replay;
 use crate::proof::{Ledger, Obstacle};
-use crate::system::{Budgets, Caveat, Explain, Instantiated, PropertySet, Pruned, Pruning, ShowsIn};
-
-/// What the next round merges.
-pub(super) struct Guesses {
-    /// The exchanges, in ascending order.
-    pub(super) pairs: Vec<[usize; 2]>,
-    pub(super) pruning: Option<Pruning>,
-}
-
-impl Guesses {
-    /// All with which a quotient of `system` can be built. Of a role with too many members, they move only the first.
-    pub(super) fn first(system: &dyn Explain) -> Self {
-        let mut guesses = Self { pairs: Vec::new(), pruning: None };
-        for pair in system.internals().views.nodes().map(|nodes| nodes.exchanges()).unwrap_or_default() {
-            guesses.pairs.push(pair);
-            if guesses.quotient(system).is_none() {
-                guesses.pairs.pop();
-            }
-        }
-
-        let can_prune = system.instantiated().is_some_and(Instantiated::can_prune);
-        Self { pruning: can_prune.then(|| Pruning::first(None)), ..guesses }
-    }
-
-    fn quotient(&self, system: &dyn Explain) -> Option<Box<dyn Explain>> {
-        system.instantiated()?.quotient(&self.pairs, self.pruning.as_ref())
-    }
-}
+use crate::system::{Budgets, Caveat, Explain, PropertySet, ShowsIn};
 
 /// What is left after a round that has refuted nothing.
 enum Remainder {
@@ -83,10 +57,6 @@ fn stop_pruning(ledger: &mut Ledger<'_>, guesses: &mut Guesses) {
 fn assuming_fairness(system: &dyn Explain) -> PropertySet {
     let cards = system.properties();
     PropertySet::of(cards.len(), |ix| cards[ix].kind.assumes_fairness())
-}
-
-pub(super) fn pruning_outcome(quotient: &dyn Explain) -> Pruned {
-    quotient.instantiated().map(Instantiated::pruning_outcome).unwrap_or_default()
 }
 
 /// Offers the findings of a confirmed round, and clears what it has proved. It gives up what no further round may decide,

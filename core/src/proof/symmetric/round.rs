@@ -13,7 +13,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use parking_lot::Mutex;
 
-use super::prover::{Guesses, pruning_outcome};
+use super::guesses::{Guesses, pruning_outcome};
 use crate::cancel::Region;
 use crate::engine::{Decisions, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::proof::{Ledger, Stage};

@@ -4,7 +4,8 @@
 //! drifting clocks. It decides "at most one client holds the lease", and leaves "each client gets it" to the plain search,
 //! because that assumes fairness. Only if they abandon calls does it decide that too, in a round without exchanges.
 
-use super::prover::{Guesses, prove};
+use super::guesses::Guesses;
+use super::prover::prove;
 use crate::engine::{Method, StopReason};
 use crate::proof::stalls::HiddenStalls;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};

@@ -2,7 +2,7 @@
 //!
 //! It first guesses that no call needs its name. Say that a server then holds a client's request, and answers it later.
 //! That refutes `Unnamed([client, server])`, and the next round keeps the names between these two roles.
-//! `cluster::steps::pruning` has the rule, and the argument for it.
+//! `cluster::pruning` has the rule, and the argument for it.
 
 /// The guesses of one round.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,7 +10,7 @@
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use super::Calls;
+use super::calls::Calls;
 use crate::cluster::nodes::{NodeEvent, NodeGraphs};
 
 /// A request that stands for all that differ from it only in their tags.

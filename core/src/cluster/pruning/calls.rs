@@ -4,7 +4,21 @@
 
 use crate::behaviour::{AbandonedCalls, CallMessage, TaggedCalls};
 use crate::cluster::nodes::NodeGraphs;
-use crate::cluster::steps::Move;
+use crate::system::StepKind;
+
+/// What a step sends: each receiver, with the number of a bundle of messages.
+pub(crate) trait Sends: Iterator<Item = (usize, u32)> {}
+
+impl<I: Iterator<Item = (usize, u32)>> Sends for I {}
+
+/// What pruning needs to know of a step of a node.
+pub(crate) struct TakenStep<S> {
+    pub(crate) node: usize,
+    pub(crate) kind: StepKind,
+    /// The place in the inbox of the message that it handles, if any.
+    pub(crate) place: Option<usize>,
+    pub(crate) sends: S,
+}
 
 /// The calls of a cluster. A `message` is a number among those to its receiver, and a `state` one among those of its node.
 #[derive(Clone, Copy)]
@@ -66,12 +80,12 @@ impl<'a> Calls<'a> {
 
     /// Whether the step that delivers `message` takes a request and does not answer it. The callee may then keep the tag
     /// in its state.
-    pub(crate) fn is_held(self, callee: usize, message: u32, step: &Move<'_>) -> bool {
+    pub(crate) fn is_held(self, callee: usize, message: u32, sends: impl Sends) -> bool {
         let Some(request) = self.call_of(callee, message).filter(|call| !call.is_answer) else { return false };
         let caller = self.graphs.sender(callee, message);
         let answer = Some(CallMessage { is_answer: true, ..request });
 
-        let bundles = step.sends().filter(|(to, _)| *to == caller).map(|(_, bundle)| bundle);
+        let bundles = sends.filter(|(to, _)| *to == caller).map(|(_, bundle)| bundle);
         let mut sent = bundles.flat_map(|bundle| self.graphs.bundle(caller, bundle));
         !sent.any(|message| self.call_of(caller, *message) == answer)
     }

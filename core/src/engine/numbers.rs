@@ -10,14 +10,14 @@ use crate::system::Word;
 
 /// The visited set of such a system. All threads share it.
 #[derive(Default)]
-pub(in crate::engine) struct VisitedNumbers {
+pub(super) struct VisitedNumbers {
     bits: Chunks<AtomicU64>,
 }
 
 impl VisitedNumbers {
     /// Returns whether the number is new.
     #[inline]
-    pub(in crate::engine) fn insert(&self, number: Word) -> bool {
+    pub(super) fn insert(&self, number: Word) -> bool {
         let bits = self.bits.cell((number / u64::BITS) as usize);
         let bit = 1 << (number % u64::BITS);
 
