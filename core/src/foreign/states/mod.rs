@@ -18,12 +18,14 @@
 //! | `index` | the numbers by hash |
 //! | `records` | what stays of every state |
 //! | `window` | the states in memory |
+//! | `returns` | the thread that frees a state |
 //! | `contended` | values that all threads write |
 //! | `saved` | the states in a checkpoint |
 
 mod contended;
 mod index;
 mod records;
+mod returns;
 pub(super) mod saved;
 #[cfg(test)]
 mod tests;

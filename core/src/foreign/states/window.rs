@@ -14,6 +14,7 @@ use prefetch_index::prefetch_index;
 use smallvec::SmallVec;
 
 use super::contended::Contended;
+use super::returns::{Maker, Returns};
 use crate::store::Chunks;
 use crate::system::Word;
 
@@ -33,8 +34,9 @@ const CACHED_STATES_MIN: usize = 256;
 
 struct Page<S> {
     cells: [Option<Arc<S>>; PAGE_STATES],
-    /// By cell. It means nothing for an empty one.
+    /// These two are by cell, and mean nothing for an empty one.
     keeps: [Keep; PAGE_STATES],
+    makers: [Maker; PAGE_STATES],
     state_count: usize,
 }
 
@@ -45,6 +47,7 @@ pub(super) struct Window<S> {
     cached: Contended<Mutex<VecDeque<Word>>>,
     /// How many states the cache has room for beyond the minimum.
     growth: AtomicUsize,
+    returns: Returns<S>,
 }
 
 impl<S> Default for Window<S> {
@@ -54,6 +57,7 @@ impl<S> Default for Window<S> {
             page_count: Contended::default(),
             cached: Contended::default(),
             growth: 0.into(),
+            returns: Returns::default(),
         }
     }
 }
@@ -109,6 +113,7 @@ impl<S> Window<S> {
         } else {
             page.cells[place] = Some(Arc::clone(state));
             page.keeps[place] = keep;
+            page.makers[place] = Returns::<S>::own_maker();
             page.state_count += 1;
         }
     }
@@ -116,7 +121,12 @@ impl<S> Window<S> {
     #[cold]
     fn new_page(&self) -> Box<Page<S>> {
         self.page_count.fetch_add(1, Ordering::Relaxed);
-        Box::new(Page { cells: [const { None }; PAGE_STATES], keeps: [Keep::Cached; PAGE_STATES], state_count: 0 })
+        Box::new(Page {
+            cells: [const { None }; PAGE_STATES],
+            keeps: [Keep::Cached; PAGE_STATES],
+            makers: [0; PAGE_STATES],
+            state_count: 0,
+        })
     }
 
     /// Drops states that are expanded. If the cache has had to grow, they are needed again, and move there instead.
@@ -158,7 +168,9 @@ impl<S> Window<S> {
 
     /// Drops states, unless they must stay longer than that.
     fn remove(&self, numbers: &[Word], keep_max: Keep) {
-        let mut removed = SmallVec::<[Arc<S>; PAGE_STATES]>::new();
+        self.returns.free_returned();
+
+        let mut removed = SmallVec::<[(Arc<S>, Maker); PAGE_STATES]>::new();
         for (page_ix, places) in by_page(numbers) {
             let mut locked = self.pages.cell(page_ix).lock();
             let Some(page) = locked.as_mut() else { continue };
@@ -166,7 +178,7 @@ impl<S> Window<S> {
                 if page.keeps[place] <= keep_max
                     && let Some(state) = page.cells[place].take()
                 {
-                    removed.push(state);
+                    removed.push((state, page.makers[place]));
                     page.state_count -= 1;
                 }
             }
@@ -176,7 +188,7 @@ impl<S> Window<S> {
                 self.page_count.fetch_sub(1, Ordering::Relaxed);
             }
             drop(locked);
-            removed.clear();
+            removed.drain(..).for_each(|(state, maker)| self.returns.free(state, maker));
         }
     }
 
