@@ -9,7 +9,7 @@
 //! | `std`, `indexmap` | two keys of the thread, of which each map increments the first | in the hasher of the next map |
 //! | `ahash`, as in stateright's `HashableHashSet` | a source that a program can replace once | in the calls of that source |
 //!
-//! So [`watch`] runs a call and says whether it has created a map, and [`Repeats`] says how often to run it again. A map
+//! So `watch` runs a call and says whether it has created a map, and [`Repeats`] says how often to run it again. A map
 //! that stays in a state keeps its seed in every clone. Only a new system has other seeds, which [`crate::settle`] tries.
 
 use std::cell::Cell;
@@ -30,7 +30,7 @@ thread_local! {
     static HAS_SEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Lets [`watch`] see the maps of `ahash` too. It has no effect once the process has created one.
+/// Lets quorate see the maps of `ahash` too. It has no effect once the process has created one.
 pub fn count_seeds() {
     let _ = ahash::random_state::set_random_source(Seeds(AtomicUsize::new(0)));
 }

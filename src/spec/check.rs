@@ -90,7 +90,7 @@ pub struct CheckRequest {
     /// The expected verdicts, by property name, in the order in which the protocol declares them.
     pub expect: IndexMap<String, Expected>,
     /// For expected violations: the steps that the counterexample must contain, in this order. Other steps may come
-    /// between them. Each is a pattern for the text of an [`Action`](crate::system::Action), such as `crash acceptor*`
+    /// between them. Each is a pattern for the text of an [`Action`](quorate_core::system::Action), such as `crash acceptor*`
     /// or `deliver *Promise*`.
     pub shapes: IndexMap<String, Vec<String>>,
     /// Why it knowingly does not test a property, a deviation or an assumption, by name.

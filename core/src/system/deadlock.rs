@@ -1,7 +1,7 @@
 //! Is a state a deadlock?
 //!
 //! A step is *onward* if it is neither a fault nor optional, so that a run can rely on it. A step is
-//! [*idle*](IdleSteps::is_idle) if it only moves messages, timers, choices, clocks or tasks. A state is a
+//! [*idle*](super::IdleSteps::is_idle) if it only moves messages, timers, choices, clocks or tasks. A state is a
 //! *deadlock* if all onward steps that can follow it, however many, are idle. The deadlock violates a `no-deadlock` property that has
 //! a finding ("work remains") in each of the states that these steps lead to.
 //!

@@ -47,7 +47,7 @@ pub struct Environment {
     /// How many timers may fire although the [answer](crate::model::Protocol::AWAITED) that they wait for can still
     /// come, and of which roles.
     pub timeouts: Losses,
-    /// The names of the [`Assumption`](super::Assumption)s that the check makes.
+    /// The names of the [`Assumption`](crate::model::Assumption)s that the check makes.
     pub assume: Vec<String>,
     /// The names of the assumptions that the check does not make, and tests as invariants instead.
     pub tested_assumptions: Vec<String>,
