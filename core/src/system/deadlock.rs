@@ -47,7 +47,7 @@ const GROWTH_BYTES_MAX: usize = 256 << 20;
 /// The tables are measured once in so many states.
 const STATES_PER_MEASUREMENT: usize = 1024;
 
-/// Whether `state` is a deadlock that violates the property: without a fault, only [idle](IdleSteps::is_idle)
+/// Whether `state` is a deadlock that violates the property: without a fault, only [idle](super::IdleSteps::is_idle)
 /// steps can follow, and the property finds something in every state that they lead to.
 ///
 /// It returns `false` if they lead to more than 100,000 states or 256 MiB, or add more than 256 copies of a message.
