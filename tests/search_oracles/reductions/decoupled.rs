@@ -155,6 +155,14 @@ fn repeating_a_message_to_another_client_brings_no_answer_nearer() {
     assert!(tally.of("cleared") > 0 && tally.of("found") > 0, "{tally:?}");
 }
 
+#[test]
+fn a_round_that_ends_with_a_finding_of_liveness_has_the_states_of_the_full_search() {
+    let case = Decoupled::case(Family::TwistedClients, 2_082_366_128).unwrap();
+    let mut tally = Tally::default();
+    assert_eq!(Decoupled::compare(&case, None, &mut tally), Ok(()));
+    assert!(tally.of("cleared") > 0 && tally.of("larger") == 0, "{tally:?}");
+}
+
 /// Searches a small protocol in which free timers let a client repeat its request without end.
 fn search_piling_requests(work_max: u64) -> Proof {
     let case = Decoupled::case(Family::TwistedClients, 2_026_183_807_331).unwrap();

@@ -182,11 +182,16 @@ fn run_round(
     // If a timeout is free after all, the graph lacks runs, and proves not even safety.
     round.space.tables.note_whole_graph();
     examine_waits(&mut round, guesses.free_timeouts)?;
-    let unproved = decide_deadlocks_and_liveness(&mut round, fairness)?;
+    let decided = decide_deadlocks_and_liveness(&mut round, fairness);
 
     // This comes last, because deadlocks and liveness evaluate further conditions.
-    round.space.tables.verify_symmetry()?;
-    inspect(&mut round, guesses.free_timeouts);
+    let verified = decided.and_then(|unproved| round.space.tables.verify_symmetry().map(|()| unproved));
+
+    // A finding may close the last open property after this round has proved the others.
+    if matches!(verified, Ok(_) | Err(RoundStop::Done)) {
+        inspect(&mut round, guesses.free_timeouts);
+    }
+    let unproved = verified?;
     round.space.tables.report()?;
 
     let doubted = round.doubted();
