@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
+use quorate_core::cluster::Entry;
 use quorate_core::sort::Arrange;
 
 use super::error::Error;
@@ -186,10 +187,7 @@ pub(crate) fn shipped_checks(workspace: Workspace<'_>, protocol: &str) -> Vec<Ch
 /// The checks of some protocols that `--name` can select: those of the project, and the built-in ones. An invalid spec is
 /// left out, because a search must not hide the names that are needed to fix it.
 #[cfg(feature = "commands")]
-pub(crate) fn searchable_checks(
-    workspace: Workspace<'_>,
-    entries: &[&dyn quorate_core::cluster::Entry],
-) -> Vec<CheckRequest> {
+pub(crate) fn searchable_checks(workspace: Workspace<'_>, entries: &[&dyn Entry]) -> Vec<CheckRequest> {
     let names = BTreeSet::from_iter(entries.iter().map(|entry| entry.card().name));
     let mut files = all_specs(workspace).ok().filter(|own| !are_shipped(own)).unwrap_or_default();
     files.extend(shipped().into_iter().filter(|file| names.contains(stem(file).as_str())));
@@ -440,6 +438,22 @@ pub(crate) fn original_spec(workspace: Workspace<'_>) -> Option<PathBuf> {
 /// The checks that describe the protocols: those of [`all_specs`], except incidents.
 pub(crate) fn checks(workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
     checks_in(workspace, &all_specs(workspace)?)
+}
+
+/// Those of [`checks`] that are about one protocol, in the project around its file.
+pub(crate) fn checks_of(workspace: Workspace<'_>, entry: &dyn Entry) -> Result<Vec<CheckRequest>, Error> {
+    let protocol = entry.card().name;
+    let workspace = workspace.around_model(entry);
+    let mut files = all_specs(workspace)?;
+    if are_shipped(&files) {
+        // Reading the whole library takes longer than a small check.
+        let about = Vec::from_iter(shipped_about(protocol));
+        files.retain(|file| about.contains(file));
+    }
+
+    let mut checks = checks_in(workspace, &files)?;
+    checks.retain(|check| check.instance.protocol == protocol);
+    Ok(checks)
 }
 
 pub(super) fn checks_in(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<CheckRequest>, Error> {

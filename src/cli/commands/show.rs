@@ -14,11 +14,10 @@ pub(super) fn show(session: &Session<'_>, args: &ShowArgs, streams: &mut Streams
         FormatArg::Text => {
             let recipes = Recipes::as_far_as_readable(session.workspace(), entry);
             // An invalid spec must not hide the names needed to fix it.
-            let mut checks = find::checks(session.workspace().around_model(entry)).unwrap_or_else(|_| {
+            let checks = find::checks_of(session.workspace(), entry).unwrap_or_else(|_| {
                 streams.note("the specs have errors, so no checks are listed; see `quorate check`");
                 Vec::new()
             });
-            checks.retain(|check| check.instance.protocol == entry.card().name);
             let layout = session.layout(if args.verbose { Detail::Full } else { Detail::Brief });
             write!(streams.out, "{}", outline::show(entry, &checks, &|card| recipes.command(card), layout))?;
         }

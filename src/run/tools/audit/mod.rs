@@ -205,8 +205,7 @@ pub(crate) fn checks(
     for target in targets {
         match workspace.entry(target) {
             Some(entry) => {
-                let mut of_specs = find::checks(workspace.around_model(entry))?;
-                of_specs.retain(|check| check.instance.protocol == entry.card().name);
+                let of_specs = find::checks_of(workspace, entry)?;
                 if let Some(origin) = origin.filter(|origin| origin.is_any_given() || of_specs.is_empty()) {
                     checks.push(origin.check(workspace, entry.card().name)?);
                 }

@@ -172,9 +172,7 @@ impl SafeguardAudit<'_> {
             return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
         }
 
-        let mut checks =
-            if self.model.is_any_given() { Vec::new() } else { find::checks(workspace.around_model(self.entry))? };
-        checks.retain(|check| check.instance.protocol == name);
+        let mut checks = if self.model.is_any_given() { Vec::new() } else { find::checks_of(workspace, self.entry)? };
         if checks.is_empty() {
             checks = self.checks_without_spec(workspace)?;
         }
