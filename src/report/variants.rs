@@ -49,6 +49,10 @@ pub(crate) fn as_text(variants: &[TriedDeviation<'_>]) -> String {
             "the protocol without deviations may fail beyond the searched depth; raise the limits (`--max-states`)";
         text += &format!("{}: {note}\n", paint(DOUBTFUL, "note"));
     }
+    if variants.iter().any(|variant| variant.caught() == Caught::Undecided && variant.unsupported().is_none()) {
+        let note = "to decide more, raise the limits (`--max-states`), or run `check --deviation NAME`, which has more searches";
+        text += &format!("{}: {note}\n", paint(DOUBTFUL, "note"));
+    }
     text
 }
 

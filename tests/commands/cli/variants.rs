@@ -47,6 +47,7 @@ fn limits_leave_deviations_undecided() {
     for limit in [["--memory", "1K"], ["--max-depth", "1"]] {
         let ran = project.run(&[&["variants", "turnstile"][..], &limit].concat());
         assert_eq!(ran.exit, Exit::Undecided, "{}{}", ran.out, ran.err);
+        assert!(ran.out.contains("note: to decide more, raise the limits"), "{}", ran.out);
         let ran = project.run(&[&["variants", "turnstile", "--undecided", "allowed"][..], &limit].concat());
         assert_eq!(ran.exit, Exit::Expected, "{}", ran.out);
     }
