@@ -71,6 +71,14 @@ class Needed(Project):
         self.assertEqual(self.ran(), "")
 
 
+class Website(Project):
+    def test_it_has_the_protocols_that_the_project_checks(self):
+        self.write("checks/lock.toml", 'protocol = "lease-lock"\n[[check]]\nname = "plain"\n')
+        self.quorate("docs site", 0)
+        pages = sorted(page.stem for page in (self.root / "site/protocols").iterdir())
+        self.assertEqual(pages, ["a.py", "b.py", "lease-lock"])
+
+
 class FromOutside(Project):
     def test_a_model_has_the_settings_and_the_specs_of_its_project(self):
         self.write("inner/c.py", MODEL)

@@ -34,6 +34,7 @@ pub(crate) enum Extra {
     ///
     /// Each page has the source and the model of a protocol, its parameters, deviations and properties, the verdict of each
     /// check, and the shortest counterexamples. These come from the small checks of the project's specs, which are run.
+    /// A protocol of the library has a page only if a spec checks it. Outside a project, all have one.
     ///
     /// The pages are plain HTML without scripts.
     Docs(DocsArgs),

@@ -8,6 +8,7 @@ use crate::cli::args::extras::DocsArgs;
 use crate::cli::output::artifacts;
 use crate::cli::progress::shown;
 use crate::cli::{Session, Streams};
+use crate::program::{self, CodeOrigin};
 use crate::project::{Error, find};
 use crate::report::pages;
 use crate::report::site_pages::{self, ProtocolChecks};
@@ -27,8 +28,10 @@ deliberate mistake: it shows which property needs the safeguard that it removes.
 pub(super) fn docs(session: &Session<'_>, args: &DocsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let checks = find::checks(session.workspace())?;
     let of_protocol = |name: &str| checks.iter().filter(|check| check.instance.protocol == name).cloned().collect();
-    let documented: Vec<ProtocolChecks<'_>> =
+    let mut documented: Vec<ProtocolChecks<'_>> =
         session.catalogue.iter().map(|entry| (*entry, of_protocol(entry.card().name))).collect();
+    // The rest of the library would bury the project's own models.
+    documented.retain(|(entry, checks)| !checks.is_empty() || program::origin(*entry) != Some(CodeOrigin::Library));
     artifacts::prepare(session, &args.folder)?;
     // Only checks whose counterexamples are shown need to run.
     let jobs = documented.iter().flat_map(|(entry, checks)| {
