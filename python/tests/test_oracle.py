@@ -38,9 +38,11 @@ def spec(environment, verdicts):
         faults.append(f'crashes = {{ total = 1, within_steps = "{environment["within_steps"]}" }}')
     expect = ", ".join(f'{name} = "{verdict}"' for name, verdict in verdicts.items())
     check = f'network = "{environment["network"]}"\nfaults = {{ {", ".join(faults)} }}\nexpect = {{ {expect} }}'
+    # A random property may read only what never changes. It is then not tested, which `compare` confirms.
+    check += '\nundecided = "allowed"'
     full = f'[[check]]\nname = "full"\nsearch = "full"\n{check}'
     reduced = f'[[check]]\nname = "reduced"\nsearch = "reduced"\nlimits = {{ states = 300 }}\n{check}'
-    return f'protocol = "model.py"\n{full}\n{reduced}\nundecided = "allowed"'
+    return f'protocol = "model.py"\n{full}\n{reduced}'
 
 
 class Oracle(Case):
@@ -65,6 +67,10 @@ class Oracle(Case):
         full, reduced = json.loads(self.quorate("check spec.toml --threads 1 --output json", 0))["checks"]
         for row in full["properties"][:-1]:
             self.assertEqual((row["verdict"], row.get("steps")), claims[row["name"]][2:], claims[row["name"]])
+            if "not_tested" in row:
+                kind, expression, *_ = claims[row["name"]]
+                reading = expression.rpartition(" in ")[0]
+                self.assertLessEqual(len(explorer.values(reading, of_steps=kind == "always_step")), 1, reading)
         # The explorer keeps more of a coroutine than quorate does.
         if not generator.has_awaits:
             self.assertEqual(full["statistics"]["distinct"], len(explorer.depths))
