@@ -288,7 +288,7 @@ class WeakSpecs(Case):
         selection = "" if takes_all else "--name 'one term'"
         time = "80s" if takes_all else "1h"
         command = f"{check} {selection} --against old/{model.name} --neighbour-time {time} --output json"
-        [edit] = json.loads(self.quorate(command, 0))["against"]["edits"]
+        [edit] = json.loads(self.quorate(command, 1))["against"]["edits"]
         [verdict] = edit["regression"]["verdicts"]
         self.assertEqual((verdict["property"], verdict["before"], verdict["after"]), (violated, "holds", "violated"))
         if takes_all:
@@ -301,7 +301,7 @@ class WeakSpecs(Case):
     @long
     def test_a_follower_that_does_not_save(self):
         old = "self.log[start:] = [entry]"
-        self.assert_found("raft", f"{old}\n            self.save()", old, "leader-completeness")
+        self.assert_found("raft", f"{old}\n        self.save()", old, "leader-completeness")
 
     @long
     def test_half_as_a_majority(self):

@@ -93,8 +93,8 @@ class Protocols(Case):
                 checks = [it for it in checks if '"thorough"' not in it]
                 checks = [it for it in checks if IS_NIGHTLY or not re.search("^(params|deviations)", it, re.M)]
                 python = self.results(f"{name}/{file_of(name)}", checks, [0])
-                # The Rust protocol has further properties, which may fail the check.
-                rust = self.results(name, [for_rust(name, *it) for it in zip(checks, python, strict=True)], [0, 1])
+                # The Rust protocol has further properties, which may fail the check, and it tests fewer of the others.
+                rust = self.results(name, [for_rust(name, *it) for it in zip(checks, python, strict=True)], [0, 1, 3])
                 for ours, theirs in zip(python, rust, strict=True):
                     expected = decided(name, ours)
                     shared = {key: value for key, value in decided(name, theirs).items() if key in expected}
