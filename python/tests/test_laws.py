@@ -215,7 +215,7 @@ class Laws(Comparison):
         outcomes = {(k, *real.outcome(services, k, random)) for k in range(PROGRAMS) for _ in range(8)}
         seen = "(client.which, client.marks, client.done, server.flag)"
         witnesses = [f"@sometimes\ndef seen_{ix}(): return {seen} == {it}" for ix, it in enumerate(sorted(outcomes))]
-        timing = random.choice(["delay=1, tick=1", "timeouts='unlimited'"])
+        timing = random.choice(["late=2, delay=1, tick=1", "late=2, timeouts='unlimited'"])
         result = self.check(services.model(timing=timing, properties="\n".join(witnesses)), "")
         self.assertEqual(result.named("unreachable"), set(), f"{sorted(outcomes)}{self.context}")
 
