@@ -72,7 +72,8 @@ OWN_CODE = {
     "Etcd": ("self.keys", "self.put('k', 2)"),
     "ZooKeeper": ("self.nodes", "self.create('/s', 2, sequence=True)"),
     "Queue": ("self.messages", "self.put(2)"),
-    "Bucket": ("self.objects", "self.put('k', 2)"),
+    # Only a client may write to a bucket.
+    "Bucket": ("self.objects", "self.list_keys()"),
 }
 """For a subclass: all its contents, and some commands."""
 ENVIRONMENTS = [
