@@ -6,8 +6,8 @@ deletion. The key ends with its lease, so a client that crashes frees the lock. 
 a dead one, and may end the lease of a holder. Then two clients believe that they have the lock. The resource still
 keeps their writes in order, by the revision that created the key.
 
-Not modelled: the replication of etcd, retries, keep-alives and the length of a lease. Any change wakes all clients that
-wait, while etcd's library watches only the key before its own.
+Not modelled: the replication of etcd, retries, keep-alives, the length of a lease, and what a client does about a lost
+connection. Any change wakes all clients that wait, while etcd's library watches only the key before its own.
 
 Source: `Mutex` in the package `client/v3/concurrency` of etcd; Jepsen, etcd 3.4.3 (2020),
 https://jepsen.io/analyses/etcd-3.4.3.
