@@ -8,7 +8,6 @@ HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
 BOUND = "timing(late=)"
 CUT = "blocks a run, but a search without it proves"
-OVERTAKES = "a call after a restart that overtakes"
 
 
 class Calls(Case):
@@ -125,14 +124,12 @@ class Calls(Case):
         self.check("done_window.py", HOLDS, edits={"return self.value if": "return self.loading.result() if"})
 
     @long
-    def test_the_report_says_that_a_restart_overtakes_no_old_connection(self) -> None:
-        crash = "--crashes '{total=1,of=[\"worker\"]}'"
-        self.check(f"own_zombie.py {crash}", HOLDS, OVERTAKES)
-        self.assertNotIn(OVERTAKES, self.check("own_zombie.py", HOLDS))
-        self.check(f"old_write.py {crash}", VIOLATED, "is-newest is violated")
-        self.check(f"old_write.py {crash} --network fifo", HOLDS, OVERTAKES, "`pool(clients, redis)` adds that")
-        pooled = {"@always": "pool(worker, redis)\n@always"}
-        self.check(f"old_write.py {crash} --network fifo", VIOLATED, "is-newest is violated", edits=pooled)
+    def test_a_call_after_a_restart_can_overtake_the_old_connection(self) -> None:
+        for model, name in (("own_zombie.py", "drained"), ("old_write.py", "is-newest")):
+            self.check(model, HOLDS)
+            for network in ("unordered", "fifo"):
+                options = f"--crashes '{{total=1,of=[\"worker\"]}}' --network {network}"
+                self.check(f"{model} {options}", VIOLATED, f"{name} is violated")
 
     def test_the_search_for_the_point_of_no_return_makes_a_bounded_number_of_calls(self) -> None:
         many_of_handlers = {"self.value + 1": "self.value * 3 + digit", "< 12": "< 3**20", "many(6)": "many(1)"}

@@ -121,7 +121,7 @@ class Ticks(DefaultBounds):
     @long
     def test_milliseconds_that_no_search_has_leave_an_invariant_undecided(self) -> None:
         self.model(SHIFT.format(timing="delay=0, horizon=20", length=20, clock="now_ms", condition="guard.left != 7"))
-        self.quorate("check model.py", UNDECIDED, "add `tick=0.01` to `timing`")
+        self.quorate("check model.py", UNDECIDED, "add `tick=0.1` to `timing`")
 
 
 class StarvedTimeouts(DefaultBounds):
