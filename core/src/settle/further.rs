@@ -212,13 +212,14 @@ impl<'a> Searcher<'a> {
     }
 
     /// Visits the states of the question in `system`, until that has freed a timeout on a fair loop. Its look-ahead must
-    /// be [`Loops`](crate::model::LookAhead::Loops).
+    /// be [`Loops`](crate::model::LookAhead::Loops). If it lacks a step of the start, such a timeout is presumed, and the
+    /// search for its runs says why it is impossible.
     pub(super) fn seek_starved_timer(&self, system: &dyn Explain, quota: Quota) -> traversal::Ended<()> {
         let onward = self.question.start.map(|start| Onward::new(system, start));
         let searched: &dyn Explain = match &onward {
             None => system,
             Some(Some(onward)) => onward,
-            Some(None) => return traversal::Ended::Limit,
+            Some(None) => return traversal::Ended::Found(()),
         };
 
         let has_room = self.within(quota.states as usize);

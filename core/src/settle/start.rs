@@ -5,16 +5,37 @@
 //! start in five steps: the timeout, and four ticks.
 
 use crate::engine::{Ending, Path, PortableStep};
-use crate::system::{Action, Explain, Successors, Word};
+use crate::system::{Action, Explain, Snapshot, Successors, Word};
 
 /// The first steps of a run. They are plain data, so the system of a further search can take them too.
 #[derive(Clone, Debug)]
 pub struct Start {
     /// The position of the first state among the initial states.
     initial_ix: usize,
-    steps: Vec<PortableStep>,
+    steps: Vec<Taken>,
     /// The length of a tick in the system that has taken the steps.
     tick_ms: u32,
+}
+
+/// A step of a [`Start`].
+#[derive(Clone, Debug)]
+struct Taken {
+    step: PortableStep,
+    /// Whether it is a timeout that only spends budget, like a deadline after which a polling loop begins again. Where
+    /// that timeout is free it changes nothing, and so is no step.
+    only_spends: bool,
+}
+
+impl Taken {
+    /// The step number `ix` of a path of `system`.
+    fn of(system: &dyn Explain, path: &Path, ix: usize) -> Self {
+        let step = PortableStep::of(system, &path.states[ix], path.steps[ix]);
+
+        let without_budgets = |state: &[Word]| Snapshot { budgets: Vec::new(), ..system.snapshot(state) };
+        let only_spends = matches!(step.action(), Action::Timeout { .. })
+            && path.states.get(ix + 1).is_some_and(|after| without_budgets(after) == without_budgets(&path.states[ix]));
+        Self { step, only_spends }
+    }
 }
 
 impl Start {
@@ -22,8 +43,7 @@ impl Start {
     pub fn of(system: &dyn Explain, path: &Path, step_count: usize) -> Self {
         let initial_ix = system.initial().iter().position(|state| *state == path.states[0]).unwrap_or_default();
 
-        let taken = path.states.iter().zip(&path.steps).take(step_count);
-        let steps = taken.map(|(state, index)| PortableStep::of(system, state, *index)).collect();
+        let steps = (0..step_count.min(path.steps.len())).map(|ix| Taken::of(system, path, ix)).collect();
         Self { initial_ix, steps, tick_ms: tick_ms(system) }
     }
 
@@ -37,14 +57,17 @@ impl Start {
         let mut path = Path { states: vec![state.clone()], steps: Vec::new(), ending: Ending::Found };
         let mut successors = Successors::default();
 
-        for step in &self.steps {
+        for Taken { step, only_spends } in &self.steps {
             // With shorter ticks, the same time takes several steps.
             let takes_time = matches!(step.action(), Action::Tick | Action::Drift { .. });
             let repeat_count = if takes_time { self.tick_ms / tick_ms(system) } else { 1 };
 
             for _ in 0..repeat_count {
                 system.successors(&state, &mut successors);
-                let index = index_of(step, system, &state, &successors)?;
+                let index = match index_of(step, system, &state, &successors) {
+                    None if *only_spends => continue,
+                    index => index?,
+                };
                 successors.iter().nth(index)?.apply(&mut state);
 
                 path.steps.push(index);
