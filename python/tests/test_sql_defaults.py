@@ -1,5 +1,7 @@
 """`stores.Sql` has the locks, clocks, orders and errors of PostgreSQL and psycopg, without any option."""
 
+import sys
+import unittest
 from random import Random
 
 from effort import case_count, seeds
@@ -177,6 +179,13 @@ class Nulls(SqlCase):
         counts = ", ".join(f'len(await db.select("t", lambda row: {it}))' for it in conditions)
         self.clients(f"return {counts}", options=self.ROW)
         self.assertEqual(self.outcomes(), {(tuple(conditions.values()),)})
+
+    @unittest.skipIf(sys.version_info < (3, 11), "code has no columns")
+    def test_each_condition_of_one_line_has_its_own_label(self):
+        conditions = ["row['n'] > 0", "row['n'] < 0", "row['n'] == 0"]
+        selects = ", ".join(f"await db.select('t', lambda row: {it})" for it in conditions)
+        self.clients(f"assert not ({selects})[2]", options=self.ROW)
+        self.quorate("check model.py", 1, *(f"WHERE {it}" for it in conditions))
 
     def test_an_id_of_none_matches_no_row(self):
         calls = 'db.get("t", None)', 'db.update("t", None, {"n": 0}, n=1)', 'db.delete("t", None)', 'db.delete("t")'

@@ -163,13 +163,18 @@ def _tests_for_none(instructions: list[dis.Instruction], variables: list[str]) -
     name = load.argval[-1] if type(load.argval) is tuple and load.argval else load.argval
     if "FAST" not in load.opname and "DEREF" not in load.opname or name not in variables:
         return False
-    return second.opname.endswith("_NONE") or second.opname == "LOAD_CONST" and third.opname == "IS_OP"
+    return second.opname.endswith("_NONE") or _loads_constant(second) and third.opname == "IS_OP"
 
 
 def _follows_literal_none(frame: FrameType) -> bool:
     """Whether the right side of the running comparison is the constant None, or a constant tuple with it."""
     earlier = [it for it in dis.get_instructions(frame.f_code) if it.offset < frame.f_lasti and "CALL" not in it.opname]
-    return bool(earlier) and earlier[-1].opname == "LOAD_CONST"
+    return bool(earlier) and _loads_constant(earlier[-1])
+
+
+def _loads_constant(instruction: dis.Instruction) -> bool:
+    """From Python 3.15 on, None is a common constant."""
+    return instruction.opname in ("LOAD_CONST", "LOAD_COMMON_CONSTANT")
 
 
 class _ProbedRow(dict):  # type: ignore[type-arg]

@@ -21,6 +21,13 @@ def _written(node: ast.Lambda) -> set[Any]:
     return {getattr(it, "id", None) or getattr(it, "attr", None) or getattr(it, "value", None) for it in parts}
 
 
+def _is_body_of(node: ast.Lambda, code: CodeType) -> bool:
+    """Whether an instruction has the place of that body. Python 3.10 keeps no columns, so there the words must tell."""
+    body = node.body
+    places = getattr(code, "co_positions", tuple)()
+    return (body.lineno, body.end_lineno, body.col_offset, body.end_col_offset) in places
+
+
 def source(function: Any) -> str:
     """The body of a lambda, with the simple values that it has captured. For any other function, its name."""
     code, name = getattr(function, "__code__", None), f"{getattr(function, '__name__', 'function')}(row)"
@@ -34,7 +41,7 @@ def source(function: Any) -> str:
     found = [it for it in ast.walk(tree) if isinstance(it, ast.Lambda) and it.lineno == code.co_firstlineno]
     if not found:
         return name
-    body = min(found, key=lambda it: len(_words(code) ^ _written(it))).body
+    body = min(found, key=lambda it: (not _is_body_of(it, code), len(_words(code) ^ _written(it)))).body
     captured = dict(zip(code.co_freevars, function.__closure__ or (), strict=True))
     for node in ast.walk(body):
         if isinstance(node, ast.Name) and node.id in captured and type(captured[node.id].cell_contents) in (int, str):
