@@ -252,25 +252,35 @@ impl<'a, P: Roles> Context<'a, P> {
 }
 
 /// For a protocol with `storage`.
-impl<'a, P: Roles + HasStorage> Context<'a, P> {
+// Each method has the bound. On the block, the compiler would not print the message of `HasStorage`.
+impl<'a, P: Roles> Context<'a, P> {
     /// What the node had saved when it crashed. `None` at the first start, and if it has saved nothing.
     ///
     /// # Panics
     /// Outside `on_start`.
     #[track_caller]
-    pub fn saved(&self) -> Option<&'a P::Saved> {
+    pub fn saved(&self) -> Option<&'a P::Saved>
+    where
+        P: HasStorage,
+    {
         let Origin::Start(saved) = self.origin else { panic!("only `on_start` can read the storage") };
         saved
     }
 
     /// Replaces what the node has saved. It takes effect after the messages that the handler has sent so far, and a crash
     /// may come between the two.
-    pub fn save(&mut self, value: P::Saved) {
+    pub fn save(&mut self, value: P::Saved)
+    where
+        P: HasStorage,
+    {
         self.effects.save(value);
     }
 
     /// Saves before every message of this step, including those already sent. It replaces earlier saves of the step.
-    pub fn save_before_sending(&mut self, value: P::Saved) {
+    pub fn save_before_sending(&mut self, value: P::Saved)
+    where
+        P: HasStorage,
+    {
         self.effects.save_before_sending(value);
         for recorded in &mut self.facts {
             recorded.saves_before = 0;
@@ -281,12 +291,18 @@ impl<'a, P: Roles + HasStorage> Context<'a, P> {
     /// [`finish_save`](Self::finish_save). Without a budget for `failed_saves`, the save succeeds.
     ///
     /// One such save runs at a time. A second call or a crash cancels it, and nothing is written.
-    pub fn try_save(&mut self, value: P::Saved, event: impl Fn(SaveCompletion<P::Saved>) -> P::Choice) {
+    pub fn try_save(&mut self, value: P::Saved, event: impl Fn(SaveCompletion<P::Saved>) -> P::Choice)
+    where
+        P: HasStorage,
+    {
         self.effects.try_save(value, event);
     }
 
     /// Ends a [`try_save`](Self::try_save): stores the value if the write took effect, and returns what the disk reports.
-    pub fn finish_save(&mut self, completion: &SaveCompletion<P::Saved>) -> SaveOutcome {
+    pub fn finish_save(&mut self, completion: &SaveCompletion<P::Saved>) -> SaveOutcome
+    where
+        P: HasStorage,
+    {
         completion.finish(&mut self.effects)
     }
 }

@@ -69,7 +69,7 @@ first_of_several outside-without-traits 's/voted: bool/&, mood: Option<Mood>/; s
 first_of_several outside-parameter 's/eager = true/&, mode = Mode::Fast/; s/^struct Term.*/& #[derive(Clone, Debug)] enum Mode { Fast }/' 'params {' 'an enum that is declared inside'
 mistake no-calls 's/bounded(leader,/bounded(calls, leader,/' 'always' 'as in `calls Register;`'
 mistake saved-beside-storage 's/enum Timer/storage u8; &/' 'role voter' 'a protocol with `storage` has no `saved` fields'
-mistake save-without-storage 's/self.voted = true;/cx.save(1);/' 'cx.save' 'has no `storage`'
+first_of_several save-without-storage 's/self.voted = true;/cx.save(1);/' 'cx.save' 'has no `storage`'
 mistake both-symmetries 's/enum Timer/symmetric voter; asymmetric; &/; s/Hash,/Hash, quorate::Rename,/' 'symmetric' 'either `symmetric` or `asymmetric`'
 mistake timed-without-tick 's/enum Timer/timed { delay = 1 } &/' 'timed {' 'as in `timed { tick_ms = 1000, delay = 1 }`'
 mistake struct-twice 's/always bounded/role spare: Voter { idle: bool } &/' 'role spare' 'the role `voter` defines `Voter`'
