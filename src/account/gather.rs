@@ -90,9 +90,7 @@ fn unused_subkinds(checked: &CheckResult) -> impl Iterator<Item = ReportedCaveat
     checked.unused_subkinds().into_iter().map(move |fault| {
         let mut caveat = ReportedCaveat::of(&Caveat::new(Kind::UnusedFault, fault.word()));
         caveat.help = match fault {
-            StepKind::EarlyTimeout => {
-                Some("no timer here waits for an answer, so the option changes nothing".to_owned())
-            }
+            StepKind::EarlyTimeout => Some("no timer here needs that budget, so the option changes nothing".to_owned()),
             StepKind::PowerFailure => Some("it takes a crash after a write that is not synced".to_owned()),
             _ => None,
         };
