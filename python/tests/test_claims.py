@@ -27,6 +27,8 @@ from support import Case
 PYTHON, RUST = "model.py", "model.rs"
 CLAIMS_MAX = {PYTHON: by_effort(3, 6, 6), RUST: 1000}
 PROBLEMS_SHOWN = 5
+FAULT_BUDGETS = ("losses", "haste", "restarts", "echoes")
+"""The parts whose parameter and deviation set the number of faults."""
 WORK = ["--work", "1000"]
 """More than any drawn model needs, so that no neighbour stays undecided."""
 LONG_STATES = "9000000"
@@ -306,7 +308,13 @@ class Claims(Case):
         [check] = json.loads(project.output(*command, "--output", "json"))["checks"]
 
         claims = list(reports.of_partial_results(check, project.design))
-        self.assert_none(project, command, self.problems(project, claims) if claims else ["it has no partial result"])
+        knob = project.design.knobs[0]
+        if knob.part.name in FAULT_BUDGETS and not knob.is_reversed:
+            # A smaller instance keeps the faults, so the deviation cannot raise them, and nothing could have failed.
+            problems = ["it has a partial result"] if claims else []
+        else:
+            problems = self.problems(project, claims) if claims else ["it has no partial result"]
+        self.assert_none(project, command, problems)
 
     def test_the_explorer(self) -> None:
         self.for_each(designs(1, 2), self.exploration)

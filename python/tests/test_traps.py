@@ -58,17 +58,17 @@ class Traps(Case):
         for name, expected in TRAPS.items():
             with self.subTest(name):
                 self.copy(f"tests/traps/{name}.py")
-                self.quorate(f"check {name}.py", *expected)
+                self.quorate(f"check {name}.py --allow not-tested", *expected)
 
     def test_the_failure_of_a_handler_replays(self):
         self.copy("tests/traps/exception.py")
         self.quorate("check exception.py --output json=report.json", VIOLATED)
         self.quorate("replay report.json --load exception.py", 0, "confirmed")
 
-    def handler(self, body, code, text, top=""):
+    def handler(self, body, code, text, top="", options="--property handlers-behave"):
         with self.subTest(body):
             self.model(HANDLER.format(top=top, body=textwrap.indent(body, " " * 8)))
-            self.quorate("check model.py --property handlers-behave", code, text, *(["(model.py:"] if code else []))
+            self.quorate(f"check model.py {options}", code, text, *(["(model.py:"] if code else []))
 
     @long
     def test_order_is_noticed_wherever_a_set_or_a_dict_comes_from(self):
@@ -259,7 +259,7 @@ class Traps(Case):
             ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
             top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
-            self.handler("self.value = 1", code, text, top)
+            self.handler("self.value = 1", code, text, top, options="")
         top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
         self.model(HANDLER.format(top=top, body="        self.value = 1"))
         self.quorate("check model.py", VIOLATED, "small is violated after 1 step")
