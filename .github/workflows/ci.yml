@@ -28,6 +28,9 @@ jobs:
           workspaces: |
             .
             tokio
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: .ci/run
 
   parts:
@@ -52,6 +55,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: Swatinem/rust-cache@v2
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: .ci/long "$PART"
         env:
           PART: ${{ matrix.part }}

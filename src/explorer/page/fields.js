@@ -27,7 +27,10 @@ const ROW_KEY = /^\((\w+), (.+)\)$/;
 /** @type {WeakMap<Run, Group[]>} */
 const cache = new WeakMap();
 
-/** @type {(value: unknown) => value is Fields} */
+/**
+ * @param {unknown} value
+ * @returns {value is Fields}
+ */
 export const isRecord = (value) =>
   value !== null && typeof value === "object" && !Array.isArray(value) && variantOf(value) === null;
 

@@ -2,10 +2,10 @@
 
 use quorate::__private::testing::{ASSETS, import_map, sha256_base64};
 
-/// The vendored files by their hash: preact 10.29.8 and htm 3.1.1 as npm has them.
+/// The vendored files by their hash: preact 11.3.0 and htm 3.1.1 as npm has them.
 const PINNED: [(&str, &str); 3] = [
-    ("vendor/preact.js", "sha256-ww5yHr/cbirUwYwU0t+4JmeCnIrsJ94SB3dOP8FoWKg="),
-    ("vendor/hooks.js", "sha256-pu5iby0BVwWS3VaaeS4/BQFUqgKJDurYwiP6PtWqPVo="),
+    ("vendor/preact.js", "sha256-lIsyLBny/m8Omoun+JP+UzZmbyxzGAnxCNzv5Pi4SRE="),
+    ("vendor/hooks.js", "sha256-sdtBQJ2B5SF94q0gTJy+258snSXpiTiwjPpDx1lmo1Q="),
     ("vendor/htm.js", "sha256-qzPdPzgFm5vk1fU1ASju+yNWY5xOC76dnos7p1hH6eQ="),
 ];
 
