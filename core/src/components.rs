@@ -179,7 +179,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use rand_chacha::ChaCha8Rng;
-    use rand_chacha::rand_core::{RngCore, SeedableRng};
+    use rand_chacha::rand_core::{Rng, SeedableRng};
 
     use super::*;
 

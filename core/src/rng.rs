@@ -5,7 +5,7 @@
 //! computed here for the same reason.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// The random numbers of one walk.
 #[derive(Clone, Debug)]

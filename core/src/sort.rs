@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 
 use smallvec::SmallVec;
 
-type Indexes = SmallVec<[usize; 16]>;
+type Indexes = SmallVec<usize, 16>;
 
 /// Like `sort`, `sort_by` and `sort_by_key`.
 pub trait Arrange<T> {

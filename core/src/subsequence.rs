@@ -6,7 +6,8 @@ use similar::algorithms::{Capture, myers};
 /// The index pairs of a longest common subsequence, ascending. It takes memory in proportion to the lists.
 pub fn common<T: PartialEq>(old: &[T], new: &[T]) -> Vec<(usize, usize)> {
     let mut capture = Capture::new();
-    let Ok(()) = myers::diff(&mut capture, old, 0..old.len(), new, 0..new.len());
+    // The usual entry has heuristics, with which the result need not be the longest.
+    let Ok(()) = myers::diff_deadline_raw(&mut capture, old, 0..old.len(), new, 0..new.len(), None);
     let equal = capture.ops().iter().filter(|op| op.tag() == DiffTag::Equal);
     equal.flat_map(|op| op.old_range().zip(op.new_range())).collect()
 }

@@ -2,7 +2,8 @@
 //!
 //! Cargo keeps many builds of one library side by side, such as `libquorate-1f0c.rlib` and `libquorate-9a2e.rlib`, and
 //! gives their names to no build script. A macro runs inside the compiler, so it can read them from the compiler's
-//! arguments: `--extern quorate=target/release/deps/libquorate-1f0c.rlib -L dependency=target/release/deps`.
+//! arguments: `--extern quorate=target/release/build/quorate/1f0c/out/libquorate-1f0c.rlib`, and `-L dependency=FOLDER` for
+//! each library that those need.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -27,7 +28,7 @@ fn expanded(arg: String) -> Vec<String> {
 
 /// The key and the value of each `OPTION KEY=VALUE`.
 fn assignments<'a>(args: &'a [String], option: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
-    args.windows(2).filter(move |pair| pair[0] == option).filter_map(|pair| pair[1].split_once('='))
+    args.array_windows().filter(move |[name, _]| name == option).filter_map(|[_, value]| value.split_once('='))
 }
 
 #[cfg(test)]

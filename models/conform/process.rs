@@ -112,7 +112,7 @@ impl Process {
     pub(super) fn run(&self, program: &Path, args: &[&str]) -> io::Result<()> {
         let failed = |why: &dyn fmt::Display| io::Error::other(format!("{} failed: {why}", program.display()));
         let output = self.command(program).args(args).output().map_err(|error| failed(&error))?;
-        output.status.success().then_some(()).ok_or_else(|| failed(&String::from_utf8_lossy(&output.stderr).trim()))
+        output.status.success().ok_or_else(|| failed(&String::from_utf8_lossy(&output.stderr).trim()))
     }
 
     fn command(&self, program: &Path) -> Command {

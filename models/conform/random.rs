@@ -1,7 +1,7 @@
 //! Random choices that depend only on the seed.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 pub(super) struct Random(ChaCha8Rng);
 

@@ -194,7 +194,7 @@ impl Role for Worker {
 
 impl Worker {
     fn take(&mut self, step: Step, cx: &mut Cx<'_>) {
-        let guard = Some(cx.params.claim).filter(|_| !cx.has(Deviation::UnguardedClaim));
+        let guard = (!cx.has(Deviation::UnguardedClaim)).then_some(cx.params.claim);
         let first = select(JOBS).order_by_id().limit(1);
         let first = if guard == Some(Claim::SkipLocked) { first.for_update_skip_locked() } else { first };
         let statement = match step {

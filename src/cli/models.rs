@@ -176,7 +176,7 @@ impl Named {
         protocols
             .retain(|name| workspace.entry(name).is_none() && !named.models.iter().any(|it| has_name(&it.path, name)));
         let of_project = match targets.scope {
-            Scope::Project { needs_all } => Some(needs_all).filter(|_| needs_all || cli.load.is_empty()),
+            Scope::Project { needs_all } => (needs_all || cli.load.is_empty()).then_some(needs_all),
             Scope::Nothing | Scope::Words | Scope::Runs(_) | Scope::Shares(_) => None,
         };
         let own = others.into_iter().filter(|word| workspace.path(word).exists());

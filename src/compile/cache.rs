@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 use super::error::BuildError;
 use super::tools::{POLL_INTERVAL, Tools};
 use crate::project::files;
+use crate::text::numbers::hex;
 
 const RECORD: &str = "record.json";
 /// The extension of the file beside each folder that commands lock. Its time is that of the last use.
@@ -94,7 +95,7 @@ impl BuildFolder {
 
 /// A hash of 128 bits, in hexadecimal digits.
 pub(super) fn digest(bytes: &[u8]) -> String {
-    Sha256::digest(bytes)[..16].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex(&Sha256::digest(bytes)[..16])
 }
 
 /// When the running command was built or installed. Another command may have other sources in the same place, so a
@@ -130,15 +131,8 @@ fn remove_oldest(parent: &Path, kept_count: usize) {
 }
 
 /// Locks a file until it is closed. False only if another process has locked it.
-#[cfg(unix)]
 fn try_lock(file: &File) -> bool {
-    use rustix::fs::{FlockOperation, flock};
-    flock(file, FlockOperation::NonBlockingLockExclusive) != Err(rustix::io::Errno::WOULDBLOCK)
-}
-
-#[cfg(not(unix))]
-fn try_lock(_: &File) -> bool {
-    true
+    !matches!(file.try_lock(), Err(std::fs::TryLockError::WouldBlock))
 }
 
 #[cfg(all(test, unix))]

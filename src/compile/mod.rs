@@ -5,7 +5,7 @@
 //! *engine*. So one call of the compiler is enough, and takes seconds:
 //!
 //! ```text
-//! rustc src/main.rs -C opt-level=1 -C overflow-checks=on --extern quorate=CLONE/target/release/deps/libquorate-1f0c.rlib
+//! rustc src/main.rs -C opt-level=1 -C overflow-checks=on --extern quorate=CLONE/target/release/…/libquorate-1f0c.rlib
 //! ```
 //!
 //! The result is the `main` that `cargo run --release` would start, and the crate needs no change.

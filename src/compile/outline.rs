@@ -97,7 +97,7 @@ impl Outline {
     pub(crate) fn protocol_names(&self) -> Vec<String> {
         let next = |keyword| self.occurrences(keyword).filter_map(|words| Some(words.get(1)?.text.as_str()));
         let types = next("protocol").filter(|text| text.starts_with(char::is_uppercase));
-        let strings = next("name").filter_map(|text| text.strip_prefix('"')?.strip_suffix('"'));
+        let strings = next("name").filter_map(|text| text.strip_circumfix('"', '"'));
         types.chain(strings).map(str::to_owned).collect()
     }
 

@@ -26,6 +26,7 @@ use super::pool::{CallError, Pool, VERSION, excerpt};
 use super::slips::Slips;
 use super::stores;
 use crate::program::printing;
+use crate::text::numbers::hex;
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.
@@ -166,7 +167,7 @@ impl Program {
         if let Some(revision) =
             model.get_mut("revision").filter(|revision| revision.as_str().is_some_and(|it| !it.is_empty()))
         {
-            *revision = format!("{:x}", Sha256::digest(json!([revision, answer["files"]]).to_string())).into();
+            *revision = hex(&Sha256::digest(json!([revision, answer["files"]]).to_string())).into();
         }
         let description = Description::from_json(&model.to_string());
         let description =

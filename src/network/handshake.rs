@@ -5,8 +5,10 @@
 
 use std::io::{self, Read, Write};
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
+
+use crate::text::numbers::hex;
 
 const GREETING: &[u8; 8] = b"quorate1";
 const SECRET_BYTES_MIN: usize = 16;
@@ -49,7 +51,7 @@ impl Secret {
     }
 
     pub(crate) fn random() -> io::Result<Self> {
-        Ok(Self(random()?.map(|byte| format!("{byte:02x}")).concat()))
+        Ok(Self(hex(&random()?)))
     }
 
     pub(crate) fn text(&self) -> &str {

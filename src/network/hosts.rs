@@ -40,7 +40,7 @@ pub(crate) fn with_port(entry: &str) -> Option<String> {
         Some((host, port)) => (host, port.parse().ok()?),
         None => (entry, PORT),
     };
-    let is_valid = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+    let is_valid = match host.strip_circumfix('[', ']') {
         Some(ip) => ip.parse::<Ipv6Addr>().is_ok(),
         None => (1..=253).contains(&host.len()) && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c)),
     };

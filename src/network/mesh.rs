@@ -240,9 +240,8 @@ impl Shared {
 
     /// Cuts a message into pieces. There is at least one.
     fn packets(&self, tag: u8, message: &[u8]) -> Vec<Packet> {
-        let pieces = message.chunks_exact(PIECE_BYTES);
-        let last = (tag, pieces.remainder());
-        let tagged = pieces.map(|piece| (CONTINUED, piece)).chain([last]);
+        let (pieces, last) = message.as_chunks::<PIECE_BYTES>();
+        let tagged = pieces.iter().map(|piece| (CONTINUED, piece.as_slice())).chain([(tag, last)]);
         tagged.map(|(tag, piece)| Packet { from: self.process_ix as u8, tag, data: piece.to_vec() }).collect()
     }
 }

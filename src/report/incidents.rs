@@ -61,7 +61,7 @@ pub(crate) fn story(summary: &Summary, run: &RunResult<'_>, layout: Layout<'_>) 
     let broken: Vec<&str> = run.checks.iter().flat_map(expected_violations).collect();
     let mut text = summary.heading();
     for checked in run.checks {
-        let name = checked.check.name.strip_prefix(&prefix).unwrap_or(&checked.check.name);
+        let name = checked.check.name.trim_prefix(&prefix);
         text.push('\n');
         text += &match name {
             "bug" => paragraph(name, &summary.incident.bug),

@@ -64,7 +64,7 @@ fn with_line_ends_of(text: &str, edited: &str) -> String {
     let mut old = text.split_inclusive('\n');
     let mut whole = String::with_capacity(edited.len() + edited.len() / 32);
     for line in edited.split_inclusive('\n') {
-        let Some(line) = line.strip_suffix('\n').map(|line| line.strip_suffix('\r').unwrap_or(line)) else {
+        let Some(line) = line.strip_suffix('\n').map(|line| line.trim_suffix('\r')) else {
             whole += line;
             continue;
         };

@@ -36,9 +36,8 @@ impl Source {
 
     /// The text of a span. Offsets are clamped to the text and rounded down to character boundaries.
     pub fn slice(&self, span: &Range<usize>) -> &str {
-        let boundary = |byte: usize| (0..=byte.min(self.text.len())).rev().find(|at| self.text.is_char_boundary(*at));
-        let start = boundary(span.start).unwrap_or(0);
-        let end = boundary(span.end).unwrap_or(0);
+        let start = self.text.floor_char_boundary(span.start);
+        let end = self.text.floor_char_boundary(span.end);
         &self.text[start..end.max(start)]
     }
 

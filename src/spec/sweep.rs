@@ -375,7 +375,7 @@ impl CheckScope<'_, '_> {
                 })
             }
             Some(("faults", fault)) => {
-                let fault = fault.strip_suffix(".total").unwrap_or(fault);
+                let fault = fault.trim_suffix(".total");
                 if fault == "timeouts" {
                     let bound = self.defaults()?.timing.timeouts.bound();
                     return Some(Operand::Number(bound.map_or(UNLIMITED, i64::from)));

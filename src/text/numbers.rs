@@ -49,6 +49,11 @@ pub(crate) fn bytes(number: u64) -> String {
     if unit_ix == 0 { format!("{number} B") } else { format!("{size:.1} {}", units[unit_ix]) }
 }
 
+/// Two digits for each byte, as in a digest: `0aff`.
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

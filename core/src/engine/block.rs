@@ -148,7 +148,7 @@ fn encode(keys: &[u64], limb_count: usize) -> Vec<u8> {
         for (ix, key) in keys.chunks_exact(limb_count).enumerate() {
             let value = key[limb].rotate_left(rotation(limb));
             let difference = value.wrapping_sub(std::mem::replace(&mut previous, value));
-            let length = (u64::BITS - difference.leading_zeros()).div_ceil(8);
+            let length = difference.bit_width().div_ceil(8);
             data[lengths_at + ix / 2] |= (length as u8) << (ix % 2 * 4);
             data[at..at + 8].copy_from_slice(&difference.to_le_bytes());
             at += length as usize;

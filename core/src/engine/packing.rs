@@ -73,7 +73,7 @@ impl Piece {
 
 /// Bits that numbers up to `max` need.
 fn bits(max: Word) -> u32 {
-    Word::BITS - max.leading_zeros()
+    max.bit_width()
 }
 
 /// Bits of a limb that words may use.

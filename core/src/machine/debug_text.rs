@@ -203,8 +203,7 @@ fn value_of(text: &str, depth: usize) -> Value {
 }
 
 fn scalar(text: &str) -> Value {
-    let plain_string =
-        text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).filter(|text| !text.contains('\\'));
+    let plain_string = text.strip_circumfix('"', '"').filter(|text| !text.contains('\\'));
     match (text, text.parse(), text.parse()) {
         ("None" | "none", ..) => Value::None,
         (_, Ok(number), _) => Value::Int(number),

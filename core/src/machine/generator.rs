@@ -82,7 +82,7 @@ impl rand_core_06::RngCore for Generator {
     }
 }
 
-impl rand_chacha::rand_core::RngCore for Generator {
+impl rand_core_09::RngCore for Generator {
     fn next_u32(&mut self) -> u32 {
         self.word()
     }
@@ -96,7 +96,7 @@ impl rand_chacha::rand_core::RngCore for Generator {
     }
 }
 
-impl rand_core_010::TryRng for Generator {
+impl rand_chacha::rand_core::TryRng for Generator {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {

@@ -240,9 +240,9 @@ impl Code {
         let (header, steps) = rest.split_at_checked(length).ok_or_else(|| wrong("its header is truncated"))?;
         let header: Json = serde_json::from_slice(header).map_err(|error| wrong(&error.to_string()))?;
         let property = header["p"].as_str().ok_or_else(|| wrong("it names no property"))?.to_owned();
-        let mut steps = steps.chunks_exact(3);
-        let read: Vec<(u16, u8)> = (&mut steps).map(|step| (u16::from_be_bytes([step[0], step[1]]), step[2])).collect();
-        if !steps.remainder().is_empty() {
+        let (steps, rest) = steps.as_chunks();
+        let read = Vec::from_iter(steps.iter().map(|&[high, low, last]| (u16::from_be_bytes([high, low]), last)));
+        if !rest.is_empty() {
             return Err(wrong("its last step is truncated"));
         }
         let instance =

@@ -9,7 +9,7 @@ use quorate::model::Deviations;
 use raft::StateRole;
 use raft::eraftpb::Message;
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 use serde_json::json;
 
 use crate::server::{Server, World, encode};

@@ -169,7 +169,7 @@ impl OralMessages {
         let mut paths = vec![vec![Id::from(COMMANDER)]];
         for _ in 0..=self.params.rounds {
             if let Some(next) = paths.iter().find(|path| !me.told.contains_key(*path)) {
-                return Some(next.clone()).filter(|_| me.decided.is_none());
+                return me.decided.is_none().then(|| next.clone());
             }
             paths = paths.iter().flat_map(|path| self.longer(id, path)).collect();
         }

@@ -134,6 +134,6 @@ fn needed(too_few: Deviation, cx: &Cx) -> usize {
 
 /// A tag of this writer with this count: no other writer has the same.
 fn own_tag(count: usize, cx: &Cx) -> Tag {
-    let writer = Some(cx.id()).filter(|_| !cx.has(Deviation::TagWithoutWriter));
+    let writer = (!cx.has(Deviation::TagWithoutWriter)).then_some(cx.id());
     Tag { count, writer }
 }

@@ -9,7 +9,7 @@ impl Database {
     /// its last one needs a record, and older ones are stale.
     fn execute(&mut self, server: Id, client: Id, id: RequestId, cx: &mut Cx) {
         // One table for all servers.
-        let table = Some(server).filter(|_| cx.has(Deviation::LocalRecords));
+        let table = cx.has(Deviation::LocalRecords).then_some(server);
         let last = self.records.get(&(table, client)).copied().unwrap_or_default();
         let is_older = id < last && !cx.has(Deviation::TakeOlder);
         let is_known = is_older || id == last;

@@ -306,7 +306,7 @@ impl<T: Hosted> Host<T> {
         let observed = String::read(&request["observed"]).map(|part| {
             let versions = [&request["stored"]].into_iter().chain(&self.stages).chain([&stored]);
             let parts = Vec::from_iter(versions.map(|version| item(version, &part)));
-            ("observed", list(parts.windows(2).map(|pair| differences([pair[0], pair[1]]))))
+            ("observed", list(parts.array_windows().copied().map(differences)))
         });
 
         let number = [&request["lost"], &request["lingers_as"]].into_iter().find_map(u8::read);

@@ -267,16 +267,19 @@ fn a_stale_engine_is_built_once_for_two_commands() {
     home.run("RUSTC=no-such-compiler quorate check a.rs", 2, "install Rust");
 
     // This compiler refuses the libraries of the installation, and takes the same files under another path.
-    home.script("other-rustc", "case \"$*\" in */deps/libquorate-*) exit 1 ;; esac; exec rustc \"$@\"");
+    home.script("other-rustc", "case \"$*\" in */out/libquorate-*) exit 1 ;; esac; exec rustc \"$@\"");
     home.run("RUSTC=other-rustc quorate check a.rs", 2, "cargo cannot build quorate's engine");
 
     let linked = quorate::__private::binary::linked_crates!();
-    std::os::unix::fs::symlink(linked.folders[0], home.path("rebuilt")).unwrap();
-    let artifacts = linked.libraries.iter().map(|(name, file)| {
-        let file = home.path("rebuilt").join(Path::new(file).file_name().unwrap());
-        json!({ "target": { "name": name }, "filenames": [file] }).to_string() + "\n"
+    let artifact =
+        |name: &str, file: &Path| json!({ "target": { "name": name }, "filenames": [file] }).to_string() + "\n";
+    let libraries = linked.libraries.iter().enumerate().map(|(ix, (name, file))| {
+        let (file, rebuilt) = (Path::new(file), home.path(&format!("rebuilt-{ix}")));
+        std::os::unix::fs::symlink(file.parent().unwrap(), &rebuilt).unwrap();
+        artifact(name, &rebuilt.join(file.file_name().unwrap()))
     });
-    home.write("artifacts", &artifacts.collect::<String>());
+    let dependencies = linked.folders.iter().map(|folder| artifact("dependency", &Path::new(folder).join("library")));
+    home.write("artifacts", &libraries.chain(dependencies).collect::<String>());
     home.script("cargo", "echo 'Compiling quorate-core' >&2; cat artifacts");
 
     home.run("export RUSTC=other-rustc; for m in a b; do quorate check $m.rs > $m.txt 2>&1 & done; wait", 0, "");

@@ -45,7 +45,7 @@ fn no_two_protocols_share_a_name_or_alias() {
 fn each_former_name_in_a_spec_means_the_protocol_of_the_changelog() {
     let empty = Empty::new("gallery-former");
     let changelog = fs::read_to_string(root().join("CHANGELOG.md")).unwrap();
-    let rows = changelog.lines().filter_map(|line| line.strip_prefix("| the protocol `")?.strip_suffix("` |"));
+    let rows = changelog.lines().filter_map(|line| line.strip_circumfix("| the protocol `", "` |"));
     let renamed = Vec::from_iter(rows.filter_map(|row| row.split_once("` | `")));
     assert_eq!(renamed.len(), 17);
 

@@ -19,6 +19,7 @@ use crate::run::share::file::{Header, Provenance, Share};
 use crate::run::share::{Expectation, MergedShares, code_of, ledger_of_shares, merge_expected_shares, spec_hashes};
 use crate::run::{CodeOf, Division, InstanceCode, Ledger, digest_of, load_key};
 use crate::spec::CheckRequest;
+use crate::text::numbers::hex;
 
 /// The part of a command that this process has.
 pub(in crate::cli) enum Sharing {
@@ -44,7 +45,7 @@ impl Sharing {
             return Ok(Self::Whole);
         }
         let provenance = provenance(session, args, checks, &bases.map(Bases::identity).unwrap_or_default());
-        let digest = format!("{:x}", Sha256::digest(String::from_iter(checks.iter().map(digest_of))));
+        let digest = hex(&Sha256::digest(String::from_iter(checks.iter().map(digest_of))));
 
         let Some((partition, folder)) = args.partition().zip(args.share_dir.as_deref()) else {
             let read = |expected: Expectation<'_>| ledger_of_shares(session.workspace(), &args.from_share, expected);

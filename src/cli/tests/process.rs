@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use quorate_test_support::effort::{first_seed, multiple};
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::*;
 use crate::cli::terminal::signals;

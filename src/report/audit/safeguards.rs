@@ -134,7 +134,7 @@ fn result(tested: &Tested, first: &str) -> String {
             format!("{} in {}", paint(DOUBTFUL, "undecided"), counted(checks.len() as u64, "setting"))
         }
         Tested::CannotBeChecked { reason } => {
-            let reason = reason.strip_prefix("cannot be checked: ").unwrap_or(reason);
+            let reason = reason.trim_prefix("cannot be checked: ");
             format!("{}: {}", paint(DOUBTFUL, "cannot be checked"), cut(&visible(reason), REASON_WIDTH_MAX))
         }
     }

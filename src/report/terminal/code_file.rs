@@ -7,6 +7,7 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 
 use crate::account::Cause;
+use crate::text::numbers::hex;
 
 /// The folder of the files, below the working directory.
 pub(crate) const OWN_FOLDER: &str = ".quorate";
@@ -32,7 +33,7 @@ pub(super) fn set_cause(folder: &Path, name: &str, cause: Option<&Cause>) -> io:
 
 /// Writes `content` to a file that is named after its hash, and returns the file's path from `folder`.
 pub(super) fn save(folder: &Path, content: &str, extension: &str) -> io::Result<String> {
-    let hash: String = Sha256::digest(content)[..4].iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = hex(&Sha256::digest(content)[..4]);
     let name = format!("{OWN_FOLDER}/{hash}.{extension}");
     let text = format!("{content}\n");
     // Nothing is overwritten: a file of this name may be a link that came with a checkout.

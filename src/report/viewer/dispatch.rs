@@ -109,7 +109,7 @@ fn only_delegates(lines: &[&str]) -> bool {
 fn called(line: &str) -> impl Iterator<Item = &str> {
     line.match_indices('(').filter_map(|(at, _)| {
         let path = line[..at].rsplit([' ', '(', '&', '!', '*']).next()?;
-        let (receiver, name) = path.rsplit_once('.').unwrap_or(("", path.strip_prefix("Self::").unwrap_or(path)));
+        let (receiver, name) = path.rsplit_once('.').unwrap_or(("", path.trim_prefix("Self::")));
         (receiver != "out" && word(receiver) == receiver && !name.is_empty()).then_some(name)
     })
 }

@@ -196,6 +196,6 @@ impl WorkPool {
 
     /// Takes this much work, or all that is left.
     pub(in crate::run) fn spend(&self, work: u64) {
-        let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(left.saturating_sub(work)));
+        self.left.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(work));
     }
 }

@@ -32,6 +32,7 @@ use sha2::{Digest, Sha256};
 use super::RunLimits;
 use crate::caveats::{Kind, Levels};
 use crate::spec::{CheckRequest, GivenOptions};
+use crate::text::numbers::hex;
 
 /// Which part of a command's searches this process does.
 #[derive(Clone, Copy, Default)]
@@ -240,7 +241,7 @@ pub(crate) fn digest_of(check: &CheckRequest) -> String {
     if let Some(scenario) = &check.scenario {
         hash.update(scenario.text());
     }
-    format!("{:x}", hash.finalize())
+    hex(&hash.finalize())
 }
 
 /// The positions in each share. The longest remaining item goes to the share with the least work.

@@ -189,7 +189,7 @@ fn stores(reader: &mut Reader, node: &Node) -> Option<Vec<Store>> {
     let words = node.one_or_more().iter().map(|node| reader.word(node, "store", STORES));
     let mut stores = words.collect::<Option<Vec<Store>>>()?;
     stores.sort_unstable();
-    if stores.is_empty() || stores.windows(2).any(|pair| pair[0] == pair[1]) {
+    if stores.is_empty() || stores.array_windows().any(|[one, next]| one == next) {
         reader.wrong(
             &node.span,
             "a check has one server of each kind that it names",

@@ -47,7 +47,7 @@ impl<const LABELS: u8> Actor for Till<LABELS> {
 
 fn label<const LABELS: u8>(text: String) -> Option<String> {
     assert!(LABELS != 2, "a label panics");
-    Some(text).filter(|_| LABELS == 1)
+    (LABELS == 1).then_some(text)
 }
 
 impl<const LABELS: u8> Protocol for Till<LABELS> {

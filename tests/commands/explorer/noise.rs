@@ -1,7 +1,7 @@
 //! Ten thousand random requests: each gets a response, and nothing panics.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::relay::{CATALOGUE, everything_code};
 use super::server::{Server, TOKEN};

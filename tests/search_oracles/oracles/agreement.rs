@@ -116,7 +116,7 @@ pub fn compare(expected: &Census, found: &Decisions) -> Result<(), String> {
 }
 
 fn same<T: PartialEq + std::fmt::Debug>(what: &str, expected: &T, found: &T) -> Result<(), String> {
-    (expected == found).then_some(()).ok_or_else(|| format!("{what}: {expected:?} expected, {found:?} found"))
+    (expected == found).ok_or_else(|| format!("{what}: {expected:?} expected, {found:?} found"))
 }
 
 /// Replays a path and checks that it ends in a finding.

@@ -82,7 +82,7 @@ impl Progress for InterruptAfter {
     fn tick(&self, _: &Statistics, _: u64) {}
 
     fn interrupted(&self) -> bool {
-        self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_err()
+        self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_err()
     }
 }
 

@@ -170,7 +170,7 @@ impl Case {
         };
         let claim = if has_finding { "has a finding" } else { "is cleared" };
         let mistake = || Mistake(format!("`{}` {claim}, and the full search says {verdict:?}", self.name(property_ix)));
-        is_right.then_some(()).ok_or_else(mistake)
+        is_right.ok_or_else(mistake)
     }
 
     /// Compares and counts the results of a search for the `open` properties.

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use ::redis::{Connection, Value};
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::server::Redis;
 use super::wire::{Body, Command, Request, Turn, Word, bytes, encode};

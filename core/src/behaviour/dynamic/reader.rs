@@ -26,7 +26,7 @@ use crate::system::{Diagram, Evidence, Grounds, PropertyKind};
 /// The number of a field that a record lacks, and of the end of the messages.
 const ABSENT: u32 = u32::MAX;
 
-type Numbers = SmallVec<[u32; 12]>;
+type Numbers = SmallVec<u32, 12>;
 
 pub(super) struct Reader {
     pub(super) condition: Condition,

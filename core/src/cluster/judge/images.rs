@@ -32,7 +32,7 @@ const SAMPLE_WORK: u64 = 3;
 const PORTION_WORK: u64 = 1 << 14;
 
 /// The [readings](Judge::readings) of a state, or those of both ends of a step.
-type Sample = SmallVec<[u32; 8]>;
+type Sample = SmallVec<u32, 8>;
 /// The two members of an exchange.
 type Pair = [usize; 2];
 
@@ -191,7 +191,7 @@ impl<'a> ConditionImages<'a> {
 
         // An exchange renames the members within each reading, and then the two nodes change places.
         let end_len = if condition.info.of_steps { sample.len() / 2 } else { sample.len() };
-        let mut image = Sample::from_slice(sample);
+        let mut image = Sample::from(sample);
         for end in image.chunks_mut(end_len) {
             for (position, reading) in end.iter_mut().enumerate() {
                 *reading = self.samples[condition.ix].images[&(*pair, position, *reading)];

@@ -91,7 +91,7 @@ impl Judge {
     #[cold]
     fn new_reading_class(&self, node: usize, state: u32) -> u32 {
         let conditions = self.conditions.cached.iter().filter(|it| it.in_search && it.reading_ix.is_some());
-        let readings: SmallVec<[u32; 16]> = conditions.map(|it| self.reading(it, node, state)).collect();
+        let readings: SmallVec<u32, 16> = conditions.map(|it| self.reading(it, node, state)).collect();
         self.conditions.classes.intern_like(&readings[..]) + 1
     }
 
@@ -136,7 +136,7 @@ impl Judge {
     /// A number that is equal for the states of a node which are the same to all assumptions.
     pub(crate) fn assumed_reading(&self, node: usize, state: u32) -> u32 {
         let assumed = self.conditions.cached[self.conditions.assumed_ix.clone()].iter();
-        let readings: SmallVec<[u32; 4]> =
+        let readings: SmallVec<u32, 4> =
             assumed.filter(|it| it.reading_ix.is_some()).map(|it| self.reading(it, node, state)).collect();
 
         // Every state has as many readings, so numbers from different arms are never compared.

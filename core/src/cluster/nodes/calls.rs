@@ -312,7 +312,7 @@ impl NodeGraphs {
         use NodeEvent::*;
         match call.event {
             Timeout(place) => {
-                let mut timers = Timers::from_slice(self.lists.timers(after));
+                let mut timers = Timers::from(self.lists.timers(after));
                 timers.remove(place as usize);
                 after.timers = self.lists.number_timers(&timers);
             }
@@ -389,7 +389,7 @@ impl NodeGraphs {
     /// Adjusts the timers to a `peer` that may not be heard from: those that wait for its answer become ordinary ones,
     /// and those that end its sessions leave it the time to notice.
     fn stop_awaiting(&self, peer: usize, after: &mut NodeState) {
-        let mut timers = Timers::from_slice(self.lists.timers(after));
+        let mut timers = Timers::from(self.lists.timers(after));
         for set in &mut timers {
             if self.lists.awaited(set).contains(&peer) {
                 set.awaited = Lists::EMPTY;
@@ -429,7 +429,7 @@ impl NodeGraphs {
     }
 
     /// The steps that the observer sees: none for a pause, a resume or a tick, and two if a crash interrupts the step.
-    pub(crate) fn step_views<'a>(&self, call: &NodeCall, outcome: &'a CallResult) -> SmallVec<[StepView<'a>; 2]> {
+    pub(crate) fn step_views<'a>(&self, call: &NodeCall, outcome: &'a CallResult) -> SmallVec<StepView<'a>, 2> {
         let mut steps = SmallVec::new();
         let node = call.node;
         let before = call.before.view();

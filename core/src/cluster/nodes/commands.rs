@@ -23,7 +23,7 @@ impl<'a> ListEdits<'a> {
 
     #[inline]
     fn timers(&mut self, state: &NodeState) -> &mut Timers {
-        self.timers.get_or_insert_with(|| Timers::from_slice(self.graphs.lists.timers(state)))
+        self.timers.get_or_insert_with(|| Timers::from(self.graphs.lists.timers(state)))
     }
 
     /// Sets a timer, or starts it again.
@@ -58,7 +58,7 @@ impl<'a> ListEdits<'a> {
             return;
         }
 
-        let choices = self.choices.get_or_insert_with(|| Choices::from_slice(graphs.lists.choices(state)));
+        let choices = self.choices.get_or_insert_with(|| Choices::from(graphs.lists.choices(state)));
         choose(choices, choice, |key| graphs.behaviour.data().key(key));
     }
 

@@ -144,7 +144,7 @@ impl NodeGraphs {
         };
 
         // Faults target roles, so both must exist and have the same one.
-        let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);
+        let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.array_windows::<2>()).copied();
         pairs
             .filter(|&[one, other]| one < other && other < members.len() && members[one].role == members[other].role)
             .collect()

@@ -208,8 +208,8 @@ impl NodeGraphs {
     ///
     /// The number of a lost save is its index in `loose_saves`. That of a torn save or a power failure is its index in
     /// the [damages](Self::damages).
-    pub(crate) fn crashes(&self, node: usize, state: &NodeState) -> SmallVec<[Crash; 4]> {
-        let mut crashes = SmallVec::from_slice(&[Crash { kind: StepKind::Crash, number: 0 }]);
+    pub(crate) fn crashes(&self, node: usize, state: &NodeState) -> SmallVec<Crash, 4> {
+        let mut crashes = SmallVec::from(&[Crash { kind: StepKind::Crash, number: 0 }]);
         if self.rules.targets().losing_saves[node] {
             let lost = 0..self.lists.loose_saves(state).len() as u32;
             crashes.extend(lost.map(|number| Crash { kind: StepKind::LoseSave, number }));

@@ -204,10 +204,10 @@ pub(crate) struct OpenChoice {
 }
 
 /// A mutable list of timers.
-pub(super) type Timers = SmallVec<[SetTimer; 8]>;
+pub(super) type Timers = SmallVec<SetTimer, 8>;
 
 /// A mutable list of choices.
-pub(super) type Choices = SmallVec<[OpenChoice; 4]>;
+pub(super) type Choices = SmallVec<OpenChoice, 4>;
 
 /// Interned lists and strings, shared by all node states.
 #[derive(Debug, Default)]

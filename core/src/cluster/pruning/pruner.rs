@@ -19,7 +19,7 @@ use crate::system::{Pruned, Pruning, PruningGuess, PruningRule, StepKind, Word};
 pub(crate) type AbandonedIx = u32;
 
 /// Indexed by node: the number of an inbox that has all its messages on the links that are pruned.
-pub(crate) type Inboxes = SmallVec<[u32; 16]>;
+pub(crate) type Inboxes = SmallVec<u32, 16>;
 
 /// Whether a search prunes messages that could still be lost, and a node could notice that.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -161,9 +161,9 @@ impl Pruner {
     /// Prunes the calls of the `callers` in a state, whose `nodes` are the words of all nodes. Only the links to the
     /// `callees` may have messages there.
     pub(crate) fn prune_nodes(&mut self, words: &Words, callers: &[usize], callees: &[usize], nodes: &mut [Word]) {
-        let before: SmallVec<[(u32, u32); 16]> =
+        let before: SmallVec<(u32, u32), 16> =
             (0..).zip(&*nodes).map(|(node, word)| words.parts(node, *word)).collect();
-        let (mut states, mut inboxes): (SmallVec<[u32; 16]>, Inboxes) = before.iter().copied().unzip();
+        let (mut states, mut inboxes): (SmallVec<u32, 16>, Inboxes) = before.iter().copied().unzip();
 
         for &caller in callers {
             states[caller] = self.prune_caller(words, caller, states[caller], callees, &mut inboxes);

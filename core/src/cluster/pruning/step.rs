@@ -13,7 +13,7 @@ use crate::cluster::rules::Rules;
 use crate::cluster::words::Words;
 use crate::system::{Pruned, StepKind, Word};
 
-type Nodes = SmallVec<[usize; 16]>;
+type Nodes = SmallVec<usize, 16>;
 
 /// The pruner of such a cluster. Only one thread searches it, so no other waits for the lock.
 pub(crate) struct StepPruner(Mutex<Pruner>);

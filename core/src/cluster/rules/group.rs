@@ -165,7 +165,7 @@ fn is_exchange(images: &[u8], groups: &[Vec<usize>]) -> bool {
 fn check_groups(groups: &[Vec<usize>], members: &[MemberInfo]) -> Result<(), String> {
     let mut grouped = groups.concat();
     grouped.sort_unstable();
-    let has_overlap = grouped.windows(2).any(|pair| pair[0] == pair[1]);
+    let has_overlap = grouped.array_windows().any(|[one, next]| one == next);
 
     if has_overlap || !groups.iter().all(|group| is_of_one_role(group, members)) {
         return Err("interchangeable members must share a role, and groups must not overlap".to_owned());

@@ -34,7 +34,7 @@ use crate::sort::Arrange;
 pub(crate) type Inbox = Box<[u32]>;
 
 /// An inbox under construction.
-pub(crate) type Flights = SmallVec<[u32; 32]>;
+pub(crate) type Flights = SmallVec<u32, 32>;
 
 /// The low bits of a flight, which hold what it has left.
 const LEFT_BITS: u32 = u8::BITS;
@@ -75,7 +75,7 @@ pub(crate) fn copy_count(inbox: &[u32], message: u32) -> usize {
 /// A test for a deadlock asks this in each state of a growing pile. A sorted copy of such an inbox would need the heap,
 /// and the allocator can take a page from the system for each. The counts of its few distinct messages fit on the stack.
 pub(crate) fn most_copies(inbox: &[u32]) -> usize {
-    let mut counts = SmallVec::<[(u32, usize); 32]>::new();
+    let mut counts = SmallVec::<(u32, usize), 32>::new();
     for neighbours in inbox.chunk_by(|one, other| message_of(*one) == message_of(*other)) {
         let message = message_of(neighbours[0]);
         match counts.binary_search_by_key(&message, |&(counted, _)| counted) {
@@ -275,7 +275,7 @@ impl InboxRules {
 
     /// The inbox without the message at `place`.
     pub(crate) fn without(inbox: &[u32], place: usize) -> Flights {
-        let mut flights = Flights::from_slice(inbox);
+        let mut flights = Flights::from(inbox);
         flights.remove(place);
         flights
     }

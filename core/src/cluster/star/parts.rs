@@ -15,8 +15,8 @@ use crate::system::{Budgets, Centre, Exchange, Part, Pruning, PruningRule, Word}
 /// More than any step takes of a budget.
 const PLENTY: Word = 1 << 20;
 
-pub(super) type State = SmallVec<[Word; 20]>;
-type HubWords = SmallVec<[Word; 4]>;
+pub(super) type State = SmallVec<Word, 20>;
+type HubWords = SmallVec<Word, 4>;
 
 /// What a part consists of.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -24,7 +24,7 @@ struct PartValue {
     leaf: usize,
     word: Word,
     /// By hub: the number of an inbox with the leaf's messages to it.
-    sent: SmallVec<[u32; 4]>,
+    sent: SmallVec<u32, 4>,
 }
 
 /// The centres and parts of a cluster. The nodes of the centre are its *hubs*.
@@ -117,7 +117,7 @@ impl<'a> Parts<'a> {
 
     pub(super) fn project(&mut self, centre: Centre, parts: impl IntoIterator<Item = Part>) -> State {
         let words = self.words;
-        let mut state = State::from_slice(self.stage(centre));
+        let mut state = State::from(self.stage(centre));
         for part in parts {
             let PartValue { leaf, word, ref sent } = self.parts[part as usize];
             state[self.leaves[leaf]] = word;
@@ -134,7 +134,7 @@ impl<'a> Parts<'a> {
     }
 
     pub(super) fn centre_of(&mut self, state: &[Word]) -> Centre {
-        let mut stage = State::from_slice(state);
+        let mut stage = State::from(state);
         for at in 0..self.hubs.len() {
             let hub = self.hubs[at];
             stage[hub] = self.words.word(hub, self.words.state_number(hub, state[hub]), self.select(hub, state, None));
@@ -244,7 +244,7 @@ impl<'a> Parts<'a> {
         let (own, inbox) = self.words.parts(node, word);
 
         // The other leaves get this number too, and no link of the part leads to them.
-        let mut inboxes = Inboxes::from_elem(inbox, self.leaf_of.len());
+        let mut inboxes: Inboxes = smallvec::from_elem(inbox, self.leaf_of.len());
         self.hubs.iter().zip(sent).for_each(|(hub, sent)| inboxes[*hub] = *sent);
         let own = prune(pruner, own, &mut inboxes);
 
@@ -295,7 +295,7 @@ impl<'a> Parts<'a> {
         if let Some(pruner) = &mut self.pruner {
             pruner.note_exchange(&images);
         }
-        let mut stage = State::from_slice(self.stage(centre));
+        let mut stage = State::from(self.stage(centre));
 
         // A blank has an image only for what the assumptions read of it.
         let read_leaves = self.leaves.iter().filter(|_| self.read_blanks.is_some());

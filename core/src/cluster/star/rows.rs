@@ -81,7 +81,7 @@ impl<'a> Rows<'a> {
         let mut row = StarRow::default();
         let owner = part.map(|part| parts.owner(part));
         let here = Projection { centre, part, leaf: owner.map(|it| it.0), state: parts.project(centre, part) };
-        let hubs = (0..parts.hubs().len()).map(|at| parts.hubs()[at]).collect::<smallvec::SmallVec<[usize; 8]>>();
+        let hubs = (0..parts.hubs().len()).map(|at| parts.hubs()[at]).collect::<smallvec::SmallVec<usize, 8>>();
         for node in owner.map(|it| it.1).into_iter().chain(hubs) {
             let word = here.state[node];
             let is_own = parts.leaf_of(node) == here.leaf;
@@ -234,7 +234,7 @@ impl<'a> Rows<'a> {
         let step = if step.begun().0 == StepKind::EarlyTimeout { step.begun_as(StepKind::Timeout) } else { *step };
         self.out.clear();
         self.steps.apply(node, &step, state, &mut self.out).then(|| {
-            let mut next = State::from_slice(state);
+            let mut next = State::from(state);
             self.out.iter().for_each(|successor| successor.apply(&mut next));
             next
         })
@@ -313,7 +313,7 @@ impl<'a> Rows<'a> {
 /// A state that looks to the assumptions like the one after a move.
 fn seen_after(steps: &Steps, node: usize, step: &Move<'_>, state: &[Word]) -> State {
     let history = steps.layout().history();
-    let mut after = State::from_slice(state);
+    let mut after = State::from(state);
     after[node] = step.word;
     after[history] = step.facts.map_or(state[history], |facts| steps.graphs().record(state[history], facts));
     after

@@ -78,7 +78,7 @@ impl<'a> Wait<'a> {
     /// Whether ordinary steps can end the wait, or can finish an exchange of messages between its nodes.
     /// `successors` are those of the state, and learn how many states are ahead.
     pub(super) fn can_be_answered(mut self, state: &[Word], successors: &mut Successors) -> bool {
-        let mut key = SmallVec::<[Word; 16]>::from_slice(state);
+        let mut key = SmallVec::<Word, 16>::from(state);
         key.extend([self.node as Word, self.timer]);
         if let Some(LookAheadResult { is_possible, ahead_count }) = self.steps.known_waits.get(&key) {
             successors.note_ahead(ahead_count as usize);
@@ -170,7 +170,7 @@ impl<'a> Wait<'a> {
 
     /// Finishes the exchange, and then visits the nearest states, until a step breaks.
     fn seek_end(&mut self, state: &[Word]) -> ControlFlow<()> {
-        let mut start = State::from_slice(state);
+        let mut start = State::from(state);
         for _ in 0..EXCHANGED_MAX {
             let Some(next) = self.exchange(&start)? else { break };
             start = next;
@@ -205,7 +205,7 @@ impl<'a> Wait<'a> {
     /// none ends the wait or finishes an exchange that `state` has begun.
     fn search(&mut self, state: &[Word], is_exchanging: bool) -> ControlFlow<()> {
         let mut seen = FxHashSet::from_iter([self.key(state)]);
-        let mut open = vec![State::from_slice(state)];
+        let mut open = vec![State::from(state)];
         while let Some(here) = open.pop() {
             if seen.len() > AHEAD_STATES_MAX {
                 self.steps.shortcuts.add(Shortcut::PresumedAnswer);
@@ -311,7 +311,7 @@ impl<'a> Wait<'a> {
             return if self.out.escapes() { Break(()) } else { Continue(None) };
         }
 
-        let mut next = State::from_slice(state);
+        let mut next = State::from(state);
         self.out.iter().for_each(|successor| successor.apply(&mut next));
         if !self.steps.judge.conditions().assume_any() {
             // Only an assumption lets the history decide a step, and not every search records one.
@@ -343,12 +343,12 @@ impl<'a> Wait<'a> {
     /// network the real client may have them already, so sending one must not count as a change.
     fn key(&self, state: &[Word]) -> State {
         if !self.steps.rules().inbox().keeps_delivered {
-            return State::from_slice(state);
+            return State::from(state);
         }
 
         // Each inbox follows its length, so different states cannot give the same list.
         let (nodes, rest) = state.split_at(self.steps.rules().node_count());
-        let mut key = State::from_slice(rest);
+        let mut key = State::from(rest);
         for (node, &word) in nodes.iter().enumerate() {
             let is_inert = self.steps.words().state(node, word).pace == Pace::Cut;
             let inbox: &[_] = if is_inert { &[] } else { self.steps.words().inbox(node, word) };

@@ -40,7 +40,7 @@ pub(crate) struct BareSteps<'a> {
     applied: Successors,
 }
 
-type State = SmallVec<[Word; 16]>;
+type State = SmallVec<Word, 16>;
 
 impl<'a> BareSteps<'a> {
     pub(crate) fn new(steps: &'a Steps) -> Self {
@@ -134,7 +134,7 @@ impl<'a> BareSteps<'a> {
         visit: &mut dyn FnMut(&BareStep, &[Word]),
     ) -> Result<(), Uncovered> {
         let row = self.row(node, bare[node], message)?;
-        let mut before = State::from_slice(bare);
+        let mut before = State::from(bare);
         before[node] = row.before;
 
         for (step, described) in &row.moves {
@@ -149,7 +149,7 @@ impl<'a> BareSteps<'a> {
     /// Visits the step that was just applied, with the new contents of the inboxes as its sends.
     fn visit_applied(&mut self, bare: &[Word], mut step: BareStep, visit: &mut dyn FnMut(&BareStep, &[Word])) {
         let words = self.steps.words();
-        let mut after = State::from_slice(bare);
+        let mut after = State::from(bare);
 
         for &(position, word) in self.applied.edits() {
             let node = position as usize;
@@ -224,7 +224,7 @@ impl BareSystem for BareSteps<'_> {
             return Vec::new();
         }
 
-        let mut state = State::from_slice(bare);
+        let mut state = State::from(bare);
         if let Some((node, message)) = message {
             let node = node as usize;
             state[node] = self.with_inbox(node, bare[node], Some(with_message(message, 0)));

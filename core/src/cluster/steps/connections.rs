@@ -252,7 +252,7 @@ impl<'a> Connections<'a> {
             stranded.truncate(most);
             stranded.extend(beyond);
         }
-        self.with_messages(node, word, Flights::from_slice(self.words.inbox(node, rest)), stranded)
+        self.with_messages(node, word, Flights::from(self.words.inbox(node, rest)), stranded)
     }
 
     /// The word with the state of `word`, and an inbox of `flights` to which `messages` were sent.
@@ -279,7 +279,7 @@ impl<'a> Connections<'a> {
         let Some(notice) = notice else { return self.without_messages_of(node, word, peer) };
 
         // Two notices in a row are one, or repeated faults would fill the inbox without end.
-        let mut flights = Flights::from_slice(self.words.inbox(node, word));
+        let mut flights = Flights::from(self.words.inbox(node, word));
         let last = flights.iter().map(|flight| message_of(*flight)).rfind(|it| self.graphs.sender(node, *it) == peer);
         if last != Some(notice) {
             self.words.rules().inbox().add(&mut flights, notice, |message| self.graphs.channel(node, message));

@@ -131,7 +131,7 @@ impl Steps {
 
         // Messages between the sides are lost at the start, or else wait. Their delay then starts again at the heal.
         let environment = self.rules().environment();
-        let mut nodes = SmallVec::<[Word; 8]>::new();
+        let mut nodes = SmallVec::<Word, 8>::new();
         for (node, &word) in state[..self.rules().node_count()].iter().enumerate() {
             nodes.push(match (split, environment.partitions.in_flight) {
                 (WHOLE, _) if environment.bounds_delays() => self.words().healed(node, word, before),

@@ -27,7 +27,7 @@ use crate::system::{
     BareStep, BareSystem, FairInstance, PropertySet, Receipt, StepKind, Successors, Uncovered, Wipe, Word,
 };
 
-type State = SmallVec<[Word; 16]>;
+type State = SmallVec<Word, 16>;
 type Visitor<'v> = &'v mut dyn FnMut(&BareStep, &[Word]);
 
 /// A cluster with [`Calls`] as a [`BareSystem`].
@@ -46,9 +46,9 @@ pub(crate) struct HeldCalls<'a> {
 struct Divided {
     bare: State,
     /// The one-way messages, and those that were orphans already.
-    sends: SmallVec<[Receipt; 4]>,
+    sends: SmallVec<Receipt, 4>,
     /// The messages that have just become orphans.
-    orphans: SmallVec<[Receipt; 2]>,
+    orphans: SmallVec<Receipt, 2>,
 }
 
 impl<'a> HeldCalls<'a> {
@@ -153,7 +153,7 @@ impl<'a> HeldCalls<'a> {
 
     /// Visits the one step in `applied`, and clears that.
     fn visit_applied(&self, state: &[Word], applied: &mut Successors, described: BareStep, visit: Visitor<'_>) {
-        let mut after = State::from_slice(state);
+        let mut after = State::from(state);
         applied.iter().for_each(|successor| successor.apply(&mut after));
         applied.clear();
 
@@ -164,7 +164,7 @@ impl<'a> HeldCalls<'a> {
     /// Keeps the messages of the open calls, and forgets the abandoned calls.
     fn divided(&self, state: &[Word]) -> Divided {
         let words = self.steps.words();
-        let mut divided = Divided { bare: State::from_slice(state), ..Divided::default() };
+        let mut divided = Divided { bare: State::from(state), ..Divided::default() };
 
         for &node in &self.nodes {
             let mut held = Vec::new();
@@ -212,7 +212,7 @@ impl BareSystem for HeldCalls<'_> {
     fn steps(&mut self, bare: &[Word], message: Option<Receipt>, visit: Visitor<'_>) -> Result<(), Uncovered> {
         if let Some((node, message)) = message {
             let node = node as usize;
-            let mut state = State::from_slice(bare);
+            let mut state = State::from(bare);
             state[node] = self.steps.words().with_flight(node, bare[node], with_message(message, 0));
             return self.steps_of_node(&state, node, Some(message), visit);
         }

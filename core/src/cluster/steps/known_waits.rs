@@ -16,7 +16,7 @@ const SHARD_COUNT: usize = 32;
 const SHARD_ENTRIES_MAX: usize = 7 << 10;
 
 /// Most keys are inline, because a large search fills and clears each shard many times.
-type Shard = FxHashMap<SmallVec<[Word; 12]>, LookAheadResult>;
+type Shard = FxHashMap<SmallVec<Word, 12>, LookAheadResult>;
 
 /// The result of one look-ahead.
 #[derive(Clone, Copy)]
@@ -40,7 +40,7 @@ impl KnownWaits {
         if shard.len() >= SHARD_ENTRIES_MAX {
             shard.clear();
         }
-        shard.insert(SmallVec::from_slice(key), result);
+        shard.insert(SmallVec::from(key), result);
     }
 
     /// A table uses the lowest and the highest bits of a hash, so the shard comes from others.

@@ -36,7 +36,7 @@ fn load(number: &AtomicU32) -> u32 {
 /// A builder for a row of moves.
 #[derive(Debug, Default)]
 pub(crate) struct Moves {
-    row: SmallVec<[AtomicU32; 64]>,
+    row: SmallVec<AtomicU32, 64>,
 }
 
 /// Distinguishes special cases of a delivery or a timeout.

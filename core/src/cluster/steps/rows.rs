@@ -60,7 +60,7 @@ impl Plan {
     }
 }
 
-type Plans = SmallVec<[Plan; 16]>;
+type Plans = SmallVec<Plan, 16>;
 
 impl Steps {
     /// The row of moves of `node` with this word, computed at the first call.
@@ -317,7 +317,7 @@ impl Steps {
     }
 
     /// Sorts inbox indices by message content, because message numbers depend on discovery order.
-    fn in_order(&self, node: usize, inbox: &[u32], mut places: SmallVec<[usize; 16]>) -> SmallVec<[usize; 16]> {
+    fn in_order(&self, node: usize, inbox: &[u32], mut places: SmallVec<usize, 16>) -> SmallVec<usize, 16> {
         places.sort_by(|one, other| {
             let one = self.graphs().message(node, message_of(inbox[*one])).message;
             let other = self.graphs().message(node, message_of(inbox[*other])).message;

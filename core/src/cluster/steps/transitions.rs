@@ -185,7 +185,7 @@ impl Steps {
     fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
         let words = self.words();
         let connections = Connections::of(self.words());
-        let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
+        let mut next = SmallVec::<Word, 8>::from(&state[..self.rules().node_count()]);
         next[node] = step.word;
 
         // Messages on a connection have their own rules for crashes and partitions. Any other message replaces the

@@ -19,7 +19,7 @@ use crate::system::{FairInstance, Word};
 /// The states of all searches together. They take about 100 bytes each.
 const STATES_MAX: usize = 4 << 20;
 
-pub(super) type State = SmallVec<[Word; 12]>;
+pub(super) type State = SmallVec<Word, 12>;
 
 /// What the steps from a state can do to a wait.
 #[derive(Clone, Copy, Default)]
@@ -47,7 +47,7 @@ pub(super) struct Edge<T> {
     /// Any other step can prolong a wait, and no answer may depend on it.
     pub(super) is_ordinary: bool,
     /// Its own instance, and the timers that it sets again.
-    pub(super) taken: SmallVec<[FairInstance; 1]>,
+    pub(super) taken: SmallVec<FairInstance, 1>,
 }
 
 /// The outcomes so far. One lock covers a whole search, so no state is expanded twice.
@@ -79,7 +79,7 @@ impl WaitOutcomes {
         }
 
         // Breadth first: `graph[i]` belongs to `states[i]`, and the states beyond the graph are the queue.
-        let mut states = IndexSet::<State, FxBuildHasher>::from_iter([State::from_slice(start)]);
+        let mut states = IndexSet::<State, FxBuildHasher>::from_iter([State::from(start)]);
         let mut graph = Vec::new();
         while let Some(state) = states.get_index(graph.len()) {
             // All that a known state reaches is known too. So it is on no loop with a new state, and needs no edges.

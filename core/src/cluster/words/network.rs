@@ -59,7 +59,7 @@ impl Words {
 
         // The new inbox does not depend on the node's state, so all words with this inbox share the work.
         let inbox = self.changed_inbox(node, inbox, adding(bundle), || {
-            let mut flights = Flights::from_slice(inboxes.get(inbox));
+            let mut flights = Flights::from(&inboxes.get(inbox)[..]);
             for message in self.graphs.bundle(node, bundle) {
                 // An excess message stands for any number of messages beyond a bound, so one copy is enough.
                 if self.graphs.is_excess(node, *message) && flights.iter().any(|it| message_of(*it) == *message) {

@@ -58,7 +58,7 @@ pub(crate) fn after_swallowed_request(words: &Words, server: usize, client: usiz
     let Some(patience_ticks) = patience(words, server, nodes[server], client) else { return word };
 
     let notice = words.graphs().channels().notice(client, server);
-    let mut flights = Flights::from_slice(words.inbox(client, word));
+    let mut flights = Flights::from(words.inbox(client, word));
     for flight in flights.iter_mut().filter(|flight| Some(message_of(**flight)) == notice) {
         *flight = InboxRules::postponed(*flight, patience_ticks);
     }

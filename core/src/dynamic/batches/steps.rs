@@ -66,7 +66,7 @@ pub(super) struct StepsAhead {
     /// Each is ascending.
     timer_sets: IndexSet<Box<[u32]>, FxBuildHasher>,
     /// By state: the sets of timers with which it occurs.
-    sets_of_states: Vec<SmallVec<[u32; 2]>>,
+    sets_of_states: Vec<SmallVec<u32, 2>>,
     /// By state: whether a search has got it as a result.
     is_returned: Vec<bool>,
     /// The positions that have not been in a batch, oldest first.
@@ -208,7 +208,7 @@ impl StepsAhead {
     }
 
     fn add_successors(&mut self, Position { state, timers }: Position) {
-        let before = TimerSet::from_slice(&self.timer_sets[timers as usize]);
+        let before = TimerSet::from(&*self.timer_sets[timers as usize]);
         for &timer in &before {
             let Some(&step) = self.steps.get(&Call { state, timer }) else { continue };
             let Ok(Effects { indices, .. }) = &self.effects[step.effects as usize] else { continue };
@@ -252,7 +252,7 @@ impl StepsAhead {
 const SETS_PER_STATE_MAX: usize = 64;
 
 /// Ascending.
-type TimerSet = SmallVec<[u32; 32]>;
+type TimerSet = SmallVec<u32, 32>;
 
 /// The timers that are set after some effects.
 fn timers_after<'a>(mut timers: TimerSet, effects: impl Iterator<Item = &'a NumberedEffect>) -> TimerSet {

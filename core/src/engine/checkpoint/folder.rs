@@ -17,7 +17,6 @@ const LOCK: &str = "lock";
 /// An exclusive lock on a folder. The operating system releases it if the process dies.
 #[derive(Debug)]
 pub(super) struct Lock {
-    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix unlocks it"))]
     file: Option<File>,
 }
 
@@ -29,11 +28,10 @@ impl Lock {
 }
 
 /// Closing the file is not enough: a child process that another thread is starting has a copy of it for a moment.
-#[cfg(unix)]
 impl Drop for Lock {
     fn drop(&mut self) {
         if let Some(file) = &self.file {
-            let _ = rustix::fs::flock(file, rustix::fs::FlockOperation::Unlock);
+            let _ = file.unlock();
         }
     }
 }
@@ -157,13 +155,6 @@ pub(super) fn size_and_sum(mut file: File) -> io::Result<(u64, u32)> {
 }
 
 /// Locks a file. False only if another process has locked it.
-#[cfg(unix)]
 fn is_free(file: &File) -> bool {
-    use rustix::fs::{FlockOperation, flock};
-    flock(file, FlockOperation::NonBlockingLockExclusive) != Err(rustix::io::Errno::WOULDBLOCK)
-}
-
-#[cfg(not(unix))]
-fn is_free(_: &File) -> bool {
-    true
+    !matches!(file.try_lock(), Err(std::fs::TryLockError::WouldBlock))
 }

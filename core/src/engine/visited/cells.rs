@@ -83,7 +83,7 @@ impl<const N: usize> Shape<N> {
     #[inline(never)]
     fn new(capacity: usize, widths: &Widths<N>) -> Self {
         let stride = ((1_u64 << u32::BITS) / capacity.div_ceil(BUCKET_CELLS).max(2) as u64).max(2) as u32;
-        let place_bits = u32::BITS - (stride - 1).leading_zeros();
+        let place_bits = (stride - 1).bit_width();
         let bucket_count = (1_u64 << u32::BITS).div_ceil(u64::from(stride)) as usize;
         let needed = needed_bits(place_bits, widths);
         // Spare bits let keys widen without a new table. A limb that starts within a byte must end within eight bytes.

@@ -3,8 +3,6 @@
 //! The set is sharded by mixed key. In each round, a single thread inserts all keys of a shard. This needs no locks or
 //! atomics, and the result does not depend on scheduling.
 
-use std::slice::ChunksExact;
-
 use super::cells::{Cells, LARGE, Probe, Put, Widths};
 use crate::engine::key::{Key, padded, unmix};
 
@@ -103,13 +101,13 @@ impl<const N: usize> Shard<N> {
     pub(super) fn widened<const M: usize>(self, widths: Widths<M>) -> Shard<M> {
         assert!(self.fresh.is_empty(), "fresh keys are taken before keys get more limbs");
         let limbs = self.cells.mixed_keys(self.shard_ix).into_flattened();
-        Shard::holding(self.shard_ix, limbs.chunks_exact(N), self.cells.capacity(), widths)
+        Shard::holding(self.shard_ix, &limbs, N, self.cells.capacity(), widths)
     }
 
     /// Compiled for each width, and not for each pair of widths.
     #[inline(never)]
-    fn holding(shard_ix: usize, mixed_keys: ChunksExact<'_, u64>, capacity: usize, widths: Widths<N>) -> Self {
-        let keys: Vec<Key<N>> = mixed_keys.map(padded).collect();
+    fn holding(shard_ix: usize, limbs: &[u64], limbs_per_key: usize, capacity: usize, widths: Widths<N>) -> Self {
+        let keys: Vec<Key<N>> = limbs.chunks_exact(limbs_per_key).map(padded).collect();
         Self { cells: Cells::holding(&keys, capacity, &widths), ..Self::new(shard_ix, widths) }
     }
 

@@ -128,7 +128,7 @@ impl<'a> Rules<'a> {
         let inboxes = self.code.inboxes();
         let actors = 0..self.known.len();
         let tests_steps = self.tests_steps.load(Ordering::Relaxed);
-        let next = &mut SmallVec::<[Word; 32]>::from_slice(state)[..];
+        let next = &mut SmallVec::<Word, 32>::from(state)[..];
         let mut finish = |event, traffic, next: &mut [Word]| {
             match &*next {
                 next if next == state => step(event, traffic, Target::Same),

@@ -112,7 +112,7 @@ impl<M: DesignModel> DesignSystem<M> {
         let step_count = outcomes.len();
 
         let successors = outcomes.iter().filter_map(|outcome| outcome.next.as_ref());
-        let keys: SmallVec<[Key; USUAL_ACTIONS]> =
+        let keys: SmallVec<Key, USUAL_ACTIONS> =
             successors.map(|next| self.states.key(next, &mut expansion.candidates.encoder)).collect();
         self.states.prefetch_keys(&keys);
 

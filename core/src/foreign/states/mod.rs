@@ -381,7 +381,7 @@ impl<D: Derivation> States<D> {
     /// Computes a state from its nearest ancestor in memory. The cache grows if `count` then exceeds the `budget`.
     fn rebuild(&self, number: Word, count: &AtomicUsize, budget: usize) -> Arc<D::State> {
         // A loop, because a chain of origins can have millions of states.
-        let mut missing = SmallVec::<[Word; 8]>::new();
+        let mut missing = SmallVec::<Word, 8>::new();
         let mut at = self.origin(number).from;
         let mut before = None;
         while at != INITIAL {

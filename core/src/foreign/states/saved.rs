@@ -90,8 +90,8 @@ pub(in crate::foreign) fn restore<D: Derivation>(
 }
 
 fn read(saved: &[u32]) -> impl ExactSizeIterator<Item = SavedState> {
-    let records = saved.strip_prefix(&WITH_HASHES).map_or_else(|| saved.chunks_exact(2), |rest| rest.chunks_exact(3));
-    records.map(|record| SavedState {
+    let (records, width) = saved.strip_prefix(&WITH_HASHES).map_or((saved, 2), |rest| (rest, 3));
+    records.chunks_exact(width).map(|record| SavedState {
         origin: Origin { from: record[0], step: record[1] & !WAITS },
         waits: record[1] & WAITS != 0,
         low_hash: record.get(2).copied(),

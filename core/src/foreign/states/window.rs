@@ -156,7 +156,7 @@ impl<S> Window<S> {
         let mut cached = self.cached.lock();
         cached.extend(numbers);
         let excess = cached.len().saturating_sub(CACHED_STATES_MIN + self.growth.load(Ordering::Relaxed));
-        let oldest = SmallVec::<[Word; 64]>::from_iter(cached.drain(..excess));
+        let oldest = SmallVec::<Word, 64>::from_iter(cached.drain(..excess));
         drop(cached);
 
         self.remove(&oldest, Keep::Cached);
@@ -170,7 +170,7 @@ impl<S> Window<S> {
     fn remove(&self, numbers: &[Word], keep_max: Keep) {
         self.returns.free_returned();
 
-        let mut removed = SmallVec::<[(Arc<S>, Maker); PAGE_STATES]>::new();
+        let mut removed = SmallVec::<(Arc<S>, Maker), PAGE_STATES>::new();
         for (page_ix, places) in by_page(numbers) {
             let mut locked = self.pages.cell(page_ix).lock();
             let Some(page) = locked.as_mut() else { continue };

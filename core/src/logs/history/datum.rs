@@ -80,8 +80,8 @@ impl fmt::Display for Datum {
 /// The normal form of a number. Whole numbers are exact at any size. A fraction is a float, unless it has more digits
 /// than a float, or Clojure's `M`.
 fn number(word: &str) -> Option<String> {
-    let signed = word.strip_suffix(['N', 'M']).unwrap_or(word);
-    let unsigned = signed.strip_prefix(['+', '-']).unwrap_or(signed);
+    let signed = word.trim_suffix(['N', 'M']);
+    let unsigned = signed.trim_prefix(['+', '-']);
     if !unsigned.starts_with(|letter: char| letter.is_ascii_digit()) {
         return None;
     }

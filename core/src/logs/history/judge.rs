@@ -102,7 +102,7 @@ pub fn check(history: &History, states_max: usize, bounds: &Bounds<'_>) -> Outco
 }
 
 /// Indices of calls, ascending.
-type Calls = SmallVec<[u32; 4]>;
+type Calls = SmallVec<u32, 4>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Configuration {
@@ -141,7 +141,7 @@ struct Search<'a> {
     limits: Limits<'a>,
     visits: Vec<Visit>,
     used: Vec<Used>,
-    seen: FxHashMap<Configuration, SmallVec<[usize; 1]>>,
+    seen: FxHashMap<Configuration, SmallVec<usize, 1>>,
 }
 
 impl<'a> Search<'a> {

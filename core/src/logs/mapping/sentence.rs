@@ -33,7 +33,7 @@ impl Sentence {
         let mut rest = text;
         while let Some(first) = rest.chars().next() {
             let inner = rest.strip_prefix('{').and_then(|rest| rest.split_once('}')).map(|(inner, _)| inner);
-            let name = inner.map(|inner| inner.strip_suffix('*').unwrap_or(inner));
+            let name = inner.map(|inner| inner.trim_suffix('*'));
             let is_name = |name: &&str| !name.is_empty() && name.chars().all(|one| one.is_alphanumeric() || one == '_');
             if let Some((inner, name)) = inner.zip(name.filter(is_name)) {
                 parts.push(Part::Capture { name: name.to_owned(), has_spaces: inner != name });

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use indexmap::map::Entry;
 use rustc_hash::FxBuildHasher;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use stateright::actor::Id;
 
 use super::{Call, Operations, Sequential, count_answers};
@@ -113,14 +113,14 @@ struct Candidate {
     /// Its index among the outlines.
     call: usize,
     /// Lines, each with how many of its calls must have been taken before this one.
-    after: SmallVec<[(usize, usize); 4]>,
+    after: SmallVec<(usize, usize), 4>,
 }
 
 /// The state after a partial order of calls.
 #[derive(PartialEq, Eq, Hash)]
 struct Configuration {
     /// By line: how many of its calls were taken.
-    taken: SmallVec<[usize; 12]>,
+    taken: SmallVec<usize, 12>,
     object: usize,
 }
 
@@ -169,7 +169,7 @@ impl<'a> Lines<'a> {
         // Each configuration has the index of the one before it, and the call between them.
         let mut seen: IndexMap<Configuration, Option<(usize, usize)>, _> =
             IndexMap::with_capacity_and_hasher(USUAL_CONFIGURATIONS, FxBuildHasher);
-        seen.insert(Configuration { taken: smallvec![0; self.all.len()], object }, None);
+        seen.insert(Configuration { taken: smallvec::from_elem(0, self.all.len()), object }, None);
         let mut open: Vec<usize> = vec![0];
         let mut best = 0;
         let mut best_count = 0;
@@ -216,7 +216,7 @@ impl<'a> Lines<'a> {
             return None;
         }
 
-        let mut next = Configuration { object: apply(*call, *object)?, taken: SmallVec::from_slice(taken) };
+        let mut next = Configuration { object: apply(*call, *object)?, taken: taken.clone() };
         next.taken[line] += 1;
         Some((*call, next))
     }

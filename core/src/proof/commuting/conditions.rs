@@ -26,7 +26,7 @@ use super::guards::Guard;
 use crate::system::{ConditionVerifier, PropertyKind, PropertySet, TransitionSystem, Word, built_in_ix};
 
 /// A slot for each node, then the history. A step property gets two of these in a row: before and after the step.
-pub(super) type Scene = SmallVec<[u32; 16]>;
+pub(super) type Scene = SmallVec<u32, 16>;
 
 /// What a property says about a scene.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -171,9 +171,9 @@ impl<'a> Conditions<'a> {
     ///
     /// It has empty inboxes and the initial budgets. That changes no result, because the search accepts only conditions
     /// that read nothing but nodes and the history.
-    fn real_state(&self, graphs: &Graphs<'_>, scene: &[u32]) -> SmallVec<[Word; 16]> {
+    fn real_state(&self, graphs: &Graphs<'_>, scene: &[u32]) -> SmallVec<Word, 16> {
         let node_count = graphs.node_count();
-        let mut state = SmallVec::<[Word; 16]>::from_slice(&self.start);
+        let mut state = SmallVec::<Word, 16>::from(&*self.start);
 
         for (word, slot) in state.iter_mut().zip(&scene[..node_count]) {
             *word = graphs.slot(*slot).word;

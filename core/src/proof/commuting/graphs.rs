@@ -48,7 +48,7 @@ pub(super) type EventId = u32;
 pub(super) type StepId = u32;
 
 /// The messages that one step sends, [in canonical order](Graphs::arrange).
-pub(super) type Sends = SmallVec<[EventId; 4]>;
+pub(super) type Sends = SmallVec<EventId, 4>;
 
 /// What the condition of a property and its trigger read of one node. Equal numbers mean equal values.
 pub(super) type NodeReadings = [u32; 2];

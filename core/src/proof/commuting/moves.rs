@@ -53,7 +53,7 @@ impl NodeMove {
 }
 
 /// A list of moves that is being built.
-type MoveList = SmallVec<[NodeMove; 16]>;
+type MoveList = SmallVec<NodeMove, 16>;
 
 /// All moves of a node with one slot and one inbox.
 pub(super) struct MoveRow {

@@ -41,7 +41,7 @@ const IDENTITY: RenamingId = 0;
 const ORBIT_MAX: usize = 1 << 16;
 
 /// Indexed by node: the signature of each member.
-type Signatures = SmallVec<[u64; 16]>;
+type Signatures = SmallVec<u64, 16>;
 
 /// A part of a state that has images.
 #[derive(Clone, Copy)]
@@ -117,7 +117,7 @@ impl Orbits {
         // Sort the members by swapping neighbours. That moves the words to their new positions, and renames the
         // history.
         let mut signatures = self.signatures(network, images, state);
-        let mut exchanges = SmallVec::<[ExchangeIx; 32]>::new();
+        let mut exchanges = SmallVec::<ExchangeIx, 32>::new();
         while let Some(exchange) = first_out_of_order(images, &signatures) {
             let [one, other] = images.pair(exchange);
             signatures.swap(one, other);
@@ -158,7 +158,7 @@ impl Orbits {
     #[inline]
     fn signatures(&mut self, network: &mut Network<'_>, images: &mut Images, state: &[Word]) -> Signatures {
         let node_count = network.graphs.node_count();
-        let mut signatures = Signatures::from_elem(0, node_count);
+        let mut signatures: Signatures = smallvec::from_elem(0, node_count);
 
         for &word in &state[..node_count] {
             let cached = self.share_rows.get(word as usize).copied().flatten();
@@ -183,7 +183,7 @@ impl Orbits {
     /// the hashes of the messages are summed. Each includes only its position within its own channel.
     fn add_shares(&mut self, network: &mut Network<'_>, images: &mut Images, word: Word) -> u32 {
         let slot = network.slot(word);
-        let inbox = Inbox::from_slice(network.inbox(word));
+        let inbox = Inbox::from(network.inbox(word));
         let graphs = &mut network.graphs;
         graphs.add_work((graphs.node_count() * (1 + inbox.len())) as u64 / 2);
 
@@ -280,7 +280,7 @@ fn position_in_channel(graphs: &Graphs<'_>, inbox: &[Flight], index: usize) -> u
 /// Returns the image of a word under several exchanges: the image of its slot, with the images of its messages.
 fn renamed_word(network: &mut Network<'_>, images: &mut Images, word: Word, exchanges: &[ExchangeIx]) -> Word {
     let mut slot = network.slot(word);
-    let mut inbox = Inbox::from_slice(network.inbox(word));
+    let mut inbox = Inbox::from(network.inbox(word));
     let graphs = &mut network.graphs;
     graphs.add_work((exchanges.len() * (1 + inbox.len())) as u64 / 4);
 

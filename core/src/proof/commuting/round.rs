@@ -39,7 +39,7 @@ use crate::system::{Handling, PropertySet, Word};
 const EDGE_MOVES_MAX: usize = 50;
 
 /// The moves of one edge.
-type EdgeLabels = SmallVec<[Label; 16]>;
+type EdgeLabels = SmallVec<Label, 16>;
 
 /// A finding of safety properties in a round. It counts only after it was replayed in the real system.
 pub(super) struct Sighting {
@@ -106,11 +106,11 @@ impl<'r, 'a> Round<'r, 'a> {
         }
         let Some(QueuedState { state_ix, may_reduce }) = self.queued.pop() else { return false };
 
-        let state = SearchState::from_slice(self.stored.state(state_ix));
+        let state = SearchState::from(self.stored.state(state_ix));
         let Knowledge { network, conditions, .. } = &mut *self.knowledge;
         let chosen = if may_reduce { self.chooser.choose(network, conditions, &state) } else { None };
 
-        let mut rows = SmallVec::<[Rc<MoveRow>; 16]>::new();
+        let mut rows = SmallVec::<Rc<MoveRow>, 16>::new();
         for node in 0..network.graphs.node_count() {
             rows.push(network.row(&state, node));
         }
@@ -152,7 +152,7 @@ impl<'r, 'a> Round<'r, 'a> {
         let mut next = self.knowledge.network.apply(state, first);
         let mut found = self.knowledge.step_findings([state, &next], first, properties.in_steps);
 
-        let mut labels = EdgeLabels::from_slice(&[first.label()]);
+        let mut labels = EdgeLabels::from(&[first.label()]);
         self.follow_single_moves(&mut next, &mut labels);
 
         let Knowledge { network, images, .. } = &mut *self.knowledge;
@@ -178,7 +178,7 @@ impl<'r, 'a> Round<'r, 'a> {
     fn follow_single_moves(&mut self, state: &mut SearchState, labels: &mut EdgeLabels) {
         let Knowledge { network, conditions, .. } = &mut *self.knowledge;
         // The states that the edge has left behind, one after the other.
-        let mut passed = SmallVec::<[Word; 128]>::new();
+        let mut passed = SmallVec::<Word, 128>::new();
 
         while labels.len() < EDGE_MOVES_MAX && !passed.chunks(state.len()).any(|earlier| earlier.iter().eq(&*state)) {
             let chosen = match self.chooser.choose(network, conditions, state) {
@@ -187,7 +187,7 @@ impl<'r, 'a> Round<'r, 'a> {
             };
             let key = chosen.moves().iter().find(|node_move| !node_move.is_fault()).expect("the moves have a key");
 
-            passed.extend_from_slice(state);
+            passed.extend(&*state);
             labels.push(key.label());
             *state = network.apply(state, key);
         }

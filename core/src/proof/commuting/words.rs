@@ -33,7 +33,7 @@ pub(super) struct Flight {
 }
 
 /// An inbox that is being built or changed.
-pub(super) type Inbox = SmallVec<[Flight; 8]>;
+pub(super) type Inbox = SmallVec<Flight, 8>;
 
 /// Numbers each distinct pair of a slot and an inbox, from 0 on.
 #[derive(Default)]

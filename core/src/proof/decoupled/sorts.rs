@@ -42,7 +42,7 @@ pub(super) struct DiagramView {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Sort {
     /// One for each diagram of each view.
-    vertices: SmallVec<[Vertex; 4]>,
+    vertices: SmallVec<Vertex, 4>,
     /// Whether the reading of some leaf changes. A property ignores a step that changes nothing that it reads.
     has_moved: bool,
 }
@@ -55,7 +55,7 @@ impl Sort {
 
     /// For a complete combination, whether each diagram has evidence: view by view, first for the condition and then
     /// for the trigger. `None` if a diagram does not know.
-    pub(super) fn results(&self) -> Option<SmallVec<[bool; 4]>> {
+    pub(super) fn results(&self) -> Option<SmallVec<bool, 4>> {
         self.is_known().then(|| self.vertices.iter().map(|vertex| *vertex == Diagram::EVIDENCE).collect())
     }
 }
@@ -72,7 +72,7 @@ struct CombinationPrefix {
     /// The budgets that its alternatives leave.
     left: Budgets,
     /// For each leaf so far, the index of its alternative.
-    taken: SmallVec<[u32; 24]>,
+    taken: SmallVec<u32, 24>,
 }
 
 /// The prefixes of one length, by sort. Invariant: a list is not empty, and none of its prefixes has at least the

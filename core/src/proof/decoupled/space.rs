@@ -51,11 +51,11 @@ pub(super) struct StarState {
     /// The fault budgets, before the costs of the members are taken from them.
     pub(super) left: Budgets,
     /// Indexed by leaf.
-    pub(super) sets: SmallVec<[SetIx; 8]>,
+    pub(super) sets: SmallVec<SetIx, 8>,
 }
 
 /// Indexed by leaf: a subset of its set in some state. It stands for all combinations of these members.
-pub(super) type Region = SmallVec<[SetIx; 8]>;
+pub(super) type Region = SmallVec<SetIx, 8>;
 
 /// The steps of one mover that have the same effect on the centre and on the other leaves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -128,7 +128,7 @@ pub(super) struct BranchSuccessor {
     pub(super) branch: Rc<Branch>,
     pub(super) state: StarState,
     /// Indexed by leaf: what has moved from the costs of its members to the budgets of the state.
-    pub(super) spent: SmallVec<[Budgets; 8]>,
+    pub(super) spent: SmallVec<Budgets, 8>,
 }
 
 /// A successor that has sets only for its first leaves so far.
@@ -136,7 +136,7 @@ pub(super) struct BranchSuccessor {
 struct PartialSuccessor {
     state: StarState,
     /// Indexed by leaf, as in [`BranchSuccessor`].
-    spent: SmallVec<[Budgets; 8]>,
+    spent: SmallVec<Budgets, 8>,
 }
 
 impl PartialSuccessor {
@@ -168,7 +168,7 @@ pub(super) struct StarSpace<'r, 'a> {
     ticked: FxHashMap<(Centre, SetIx), SetIx>,
 
     /// Indexed by part: its costs in the set that is being closed. All are empty between two closures.
-    closure_costs: Vec<SmallVec<[Budgets; 2]>>,
+    closure_costs: Vec<SmallVec<Budgets, 2>>,
     /// The memory of the sets and the caches that the tables have counted so far.
     held_bytes: usize,
 }

@@ -49,7 +49,7 @@ struct Vertex {
     expanded: Option<Bits>,
     edges: Vec<Edge>,
     /// The lanes with an offered message that cannot be delivered.
-    blocked: SmallVec<[u32; 4]>,
+    blocked: SmallVec<u32, 4>,
     is_queued: bool,
 }
 
@@ -65,7 +65,7 @@ pub(super) struct Graph {
     /// Indexed like `keys`.
     vertices: Vec<Vertex>,
     queues: Numbered<Queues>,
-    queues_after: FxHashMap<(QueuesIx, LabelIx), SmallVec<[QueuesIx; 2]>>,
+    queues_after: FxHashMap<(QueuesIx, LabelIx), SmallVec<QueuesIx, 2>>,
     waiting: VecDeque<VertexIx>,
     /// The properties that have a finding in a vertex or an edge.
     found: PropertySet,
@@ -220,7 +220,7 @@ impl Graph {
 
         let can_follow_itself = step.to == bare && label.taken.is_none_or(|taken| self.repeated.contains(taken));
         let counted = label.sends.iter().copied().filter(|sent| !self.repeated.contains(*sent));
-        let piling: SmallVec<[MessageIx; 4]> = counted
+        let piling: SmallVec<MessageIx, 4> = counted
             .filter(|sent| can_follow_itself || self.queues[queues as usize].entry_count(*sent) >= COPIES_MAX)
             .collect();
         if !piling.is_empty() {
@@ -236,9 +236,9 @@ impl Graph {
     }
 
     /// All that a step may leave in the queues.
-    fn queues_after(&mut self, tables: &Tables<'_, '_>, queues: QueuesIx, label: LabelIx) -> SmallVec<[QueuesIx; 2]> {
+    fn queues_after(&mut self, tables: &Tables<'_, '_>, queues: QueuesIx, label: LabelIx) -> SmallVec<QueuesIx, 2> {
         if let Some(known) = self.queues_after.get(&(queues, label)) {
-            return SmallVec::from_slice(known);
+            return SmallVec::from(&known[..]);
         }
 
         let before = &self.queues[queues as usize];

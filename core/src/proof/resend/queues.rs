@@ -73,7 +73,7 @@ impl Queues {
     }
 
     /// All that may be left when one copy of an offered message is gone.
-    pub(super) fn after_taking(&self, message: MessageIx, tables: &Tables<'_, '_>) -> SmallVec<[Self; 2]> {
+    pub(super) fn after_taking(&self, message: MessageIx, tables: &Tables<'_, '_>) -> SmallVec<Self, 2> {
         let head = (0..self.0.len()).find(|place| self.0[*place].message == message && self.is_head(*place));
         let Some(head) = head else { return [self.clone()].into_iter().collect() };
 

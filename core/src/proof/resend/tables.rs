@@ -43,9 +43,9 @@ pub(super) struct Label {
     /// The same message, unless its copy stays in flight.
     pub(super) taken: Option<MessageIx>,
     pub(super) has_wipe: bool,
-    pub(super) sends: SmallVec<[MessageIx; 4]>,
+    pub(super) sends: SmallVec<MessageIx, 4>,
     /// The instances of the timers that it sets again.
-    pub(super) renewed: SmallVec<[u32; 2]>,
+    pub(super) renewed: SmallVec<u32, 2>,
 }
 
 /// A step to a bare state, or to a vertex.
@@ -166,16 +166,16 @@ impl<'l, 'a> Tables<'l, 'a> {
     ///
     /// # Errors
     /// At a step that the search does not cover.
-    pub(super) fn row(&mut self, bare: BareIx, message: Option<MessageIx>) -> Result<SmallVec<[Edge; 16]>, StopReason> {
+    pub(super) fn row(&mut self, bare: BareIx, message: Option<MessageIx>) -> Result<SmallVec<Edge, 16>, StopReason> {
         let range = match self.facts(bare).rows.iter().find(|(known, _)| *known == message) {
             Some((_, range)) => range.clone(),
             None => self.compute_row(bare, message)?,
         };
-        Ok(SmallVec::from_slice(&self.edges[range.start as usize..range.end as usize]))
+        Ok(SmallVec::from(&self.edges[range.start as usize..range.end as usize]))
     }
 
     fn compute_row(&mut self, bare: BareIx, message: Option<MessageIx>) -> Result<Range<u32>, StopReason> {
-        let state = SmallVec::<[Word; 16]>::from_slice(self.state(bare));
+        let state = SmallVec::<Word, 16>::from(self.state(bare));
         let receipt = message.map(|message| self.messages[message as usize]);
         let first = self.edges.len() as u32;
 

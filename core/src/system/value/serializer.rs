@@ -173,7 +173,7 @@ fn as_map_of_nodes(value: &Value) -> Option<Value> {
 
 /// The node that a text such as `Id(1)` stands for. `None` for any other text.
 fn parse_node(text: &str) -> Option<Value> {
-    let digits = text.strip_prefix("Id(")?.strip_suffix(')')?;
+    let digits = text.strip_circumfix("Id(", ')')?;
     digits.parse().ok().map(Value::Node)
 }
 

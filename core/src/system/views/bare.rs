@@ -27,10 +27,10 @@ pub struct BareStep {
     pub(crate) is_duplicate: bool,
     pub(crate) wipe: Option<Wipe>,
     /// The messages that it adds afterwards, in the order of each channel. Those that are lost at once are left out.
-    pub(crate) sends: SmallVec<[Receipt; 4]>,
+    pub(crate) sends: SmallVec<Receipt, 4>,
     /// The messages of the calls that it abandons, as they are in flight afterwards. Only a view that holds calls has
     /// these, and sets the flags below.
-    pub(crate) orphans: SmallVec<[Receipt; 2]>,
+    pub(crate) orphans: SmallVec<Receipt, 2>,
     /// Whether a run cannot rely on it: the real step may be a fault, or not have to happen.
     pub(crate) is_uncertain: bool,
     /// Whether it is a timeout without a charge, because the view does not know that the answer can come.
@@ -38,7 +38,7 @@ pub struct BareStep {
     /// Whether it takes a request, and does not answer it.
     pub(crate) keeps_request: bool,
     /// The running timers that it sets again.
-    pub(crate) renewed: SmallVec<[FairInstance; 2]>,
+    pub(crate) renewed: SmallVec<FairInstance, 2>,
 }
 
 impl BareStep {

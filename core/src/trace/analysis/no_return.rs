@@ -73,7 +73,7 @@ pub(super) fn no_return_with(
         match search.is_doomed(state) {
             Some(true) => {}
             Some(false) => return Some(NoReturn::Step(ix + 1)),
-            None => return Some(NoReturn::Unknown(search.held().min(affordable))).filter(|_| search.iterations > 0),
+            None => return (search.iterations > 0).then(|| NoReturn::Unknown(search.held().min(affordable))),
         }
     }
     Some(NoReturn::Step(0))

@@ -106,7 +106,7 @@ fn variant_names(json: &Json) -> Option<String> {
 
 /// Whether a text is a printable character in single quotes, as `Debug` writes it. It needs no further quotes.
 fn is_quoted_character(text: &str) -> bool {
-    let inside = text.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\''));
+    let inside = text.strip_circumfix('\'', '\'');
     inside.is_some_and(|inside| {
         (inside.chars().count() == 1 || inside.starts_with('\\')) && !inside.contains(char::is_control)
     })

@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 use crate::project::Workspace;
 use crate::run::trial::{CodeOf, load_key};
 use crate::spec::CheckRequest;
+use crate::text::numbers::hex;
 
 /// A hash of the code that runs these checks. `base` identifies what the command compares them with.
 pub(crate) fn code_of<'c>(
@@ -27,7 +28,7 @@ pub(crate) fn code_of<'c>(
 
     // Only the executable identifies compiled protocols and stores.
     code.update(engine::build());
-    format!("{:x}", code.finalize())
+    hex(&code.finalize())
 }
 
 /// A hash of each spec of these checks, by its path. The specs inside the executable have none.
@@ -46,5 +47,5 @@ pub(super) fn changed_spec<'s>(workspace: Workspace<'_>, hashes: &'s BTreeMap<St
 fn spec_hash(workspace: Workspace<'_>, path: &str) -> Option<String> {
     // A pipe can be read only once.
     let file = Some(workspace.path(path)).filter(|file| file.is_file())?;
-    Some(format!("{:x}", Sha256::digest(std::fs::read(file).ok()?)))
+    Some(hex(&Sha256::digest(std::fs::read(file).ok()?)))
 }

@@ -20,6 +20,7 @@ use crate::run::search::walks::ReportOptions;
 use crate::run::trial::{InstanceCode, Key, LedgerEntries};
 use crate::spec::{CheckRequest, GivenOptions};
 use crate::stored::upgrade_share;
+use crate::text::numbers::hex;
 
 /// The version of the format of reports. A share of any release can be merged if it has this one.
 const FORMAT_VERSION: u32 = 1;
@@ -112,7 +113,7 @@ pub(crate) fn digest_of_run(checks: &[CheckRequest], options: &str) -> String {
             hash.update(scenario.text());
         }
     }
-    format!("{:x}", hash.finalize())
+    hex(&hash.finalize())
 }
 
 /// The results of `simulate`.

@@ -21,7 +21,7 @@ pub(in crate::cluster::verify) fn not_symmetric(
     log: &[Logged<'_>],
     should_continue: ShouldContinue<'_>,
 ) -> Option<String> {
-    let pairs: Vec<_> = group.groups.iter().flat_map(|it| it.windows(2)).map(|pair| [pair[0], pair[1]]).collect();
+    let pairs: Vec<_> = group.groups.iter().flat_map(|it| it.array_windows::<2>()).copied().collect();
     let mut verifier = Verifier::new(judge.words(), Preserved::Steps);
     let wrong = match verifier.verify(&pairs, &mut |_, _| should_continue()) {
         Ok(()) => misnamed(&mut verifier.names, group, log),

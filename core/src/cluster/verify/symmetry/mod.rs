@@ -258,7 +258,7 @@ impl<'a> Verifier<'a> {
 
     fn report(&self, work: u64, orbits: &CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
         let bytes = self.names.bytes() + self.passed.capacity() * 32 + orbits.calls.len() * 256;
-        poll(work, bytes).then_some(()).ok_or(Unverified::Stopped)
+        poll(work, bytes).ok_or(Unverified::Stopped)
     }
 }
 

@@ -212,7 +212,7 @@ impl<'a> Names<'a> {
                 self.lawful_count += 1;
             }
             let work = ((end - start) * self.exchanges.len()) as u64 * RENAME_WORK;
-            poll(work, self.bytes()).then_some(()).ok_or(Unverified::Stopped)?;
+            poll(work, self.bytes()).ok_or(Unverified::Stopped)?;
         }
         Ok(())
     }

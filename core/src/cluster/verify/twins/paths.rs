@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use hashbrown::{HashMap, HashSet};
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 use rustc_hash::FxBuildHasher;
 
 use crate::sort::Arrange;
@@ -217,7 +217,7 @@ mod tests {
             for (known, old) in [(early, 0), (edges.len(), early)] {
                 let are_covered: Vec<bool> = (0..known).map(|edge| edge < old).collect();
                 for path in Graph::new(edges[..known].iter().copied()).covering_paths(&are_covered) {
-                    covered.extend(path.windows(2).map(|pair| (pair[0], pair[1])));
+                    covered.extend(path.array_windows().map(|&[from, to]| (from, to)));
                 }
             }
             covered.sort_unstable();

@@ -53,9 +53,9 @@ struct Corner {
     /// The skipped sides of those diamonds that some run may have.
     sides: Vec<SkippedSide>,
     /// Sets of messages with which the step commutes, in its own slot and in all that they lead to.
-    commuting: SmallVec<[Bits; 1]>,
+    commuting: SmallVec<Bits, 1>,
     /// Sets of messages with which the step counts as not commuting.
-    conflicting: SmallVec<[Bits; 1]>,
+    conflicting: SmallVec<Bits, 1>,
 }
 
 impl Corner {

@@ -91,7 +91,7 @@ struct Outlook {
     /// The result of [`Chooser::may_lead`]. `None` until it is needed.
     may_lead: Option<bool>,
     /// Some messages whose arrival would add a move. While one of them is a threat, the node is not isolated.
-    disturbing: SmallVec<[EventId; 4]>,
+    disturbing: SmallVec<EventId, 4>,
     /// The row's range of [`Chooser::candidates`]. `None` until it is needed.
     candidates: Option<Range<usize>>,
 }
@@ -150,7 +150,7 @@ impl Chooser {
         let node_count = network.graphs.node_count();
         network.graphs.add_work(node_count as u64);
 
-        let mut outlook_ixs = SmallVec::<[usize; 16]>::new();
+        let mut outlook_ixs = SmallVec::<usize, 16>::new();
         for node in 0..node_count {
             let cached = self.outlook_ixs.get(network.row_key(state, node)).copied().flatten();
             let outlook_ix = cached.unwrap_or_else(|| self.add_outlook(network, state, node));

@@ -85,8 +85,8 @@ fn have_same_effect(graphs: &Graphs<'_>, kept: [StepId; 2], skipped: [StepId; 2]
 }
 
 /// Returns what two steps in a row send, sorted as far as the network does not keep the order.
-fn sends_of(graphs: &Graphs<'_>, steps: [StepId; 2]) -> SmallVec<[EventId; 16]> {
-    let mut sends = SmallVec::<[EventId; 16]>::new();
+fn sends_of(graphs: &Graphs<'_>, steps: [StepId; 2]) -> SmallVec<EventId, 16> {
+    let mut sends = SmallVec::<EventId, 16>::new();
     for step in steps {
         for message in &graphs.step(step).sends {
             sends.push(*message);

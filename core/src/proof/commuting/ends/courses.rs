@@ -58,7 +58,7 @@ impl Courses {
 /// A round never changes an answer that it has used, so the moves lead through the same states as the first time.
 fn trace_course(knowledge: &mut Knowledge<'_>, stored: &StoredGraph, edge: EdgeIx) -> Course {
     let history = knowledge.network.graphs.node_count();
-    let mut state = SearchState::from_slice(stored.state(stored.edge(edge).from));
+    let mut state = SearchState::from(stored.state(stored.edge(edge).from));
     let mut course = Course { kept: enabled_instances(knowledge, &state), changes: PropertySet::EMPTY, is_idle: true };
 
     for &label in stored.labels(edge) {

@@ -73,7 +73,7 @@ impl Network<'_> {
     fn prune(&mut self, word: Word, may_crash: bool) -> PrunedWord {
         let slot = self.slot(word);
         let mut kept = Inbox::new();
-        let mut replied = SmallVec::<[(EventId, SetId); 8]>::new();
+        let mut replied = SmallVec::<(EventId, SetId), 8>::new();
 
         for index in 0..self.inbox(word).len() {
             let mut flight = self.inbox(word)[index];

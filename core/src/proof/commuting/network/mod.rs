@@ -37,7 +37,7 @@ use crate::store::grown;
 use crate::system::{Delivery, Handling, Word};
 
 /// A word for each node, the history, and what is left of the budgets of crashes, losses and duplicates.
-pub(super) type SearchState = SmallVec<[Word; 16]>;
+pub(super) type SearchState = SmallVec<Word, 16>;
 
 /// The number of entries of a state after the words of the nodes.
 pub(super) const GLOBAL_WORDS: usize = 4;
@@ -128,7 +128,7 @@ impl<'a> Network<'a> {
         let node_count = self.graphs.node_count();
 
         // The history is the same number as in the real system. The words of the nodes are not.
-        let mut state = SearchState::from_slice(&start[..=node_count]);
+        let mut state = SearchState::from(&start[..=node_count]);
         for (node, word) in state[..node_count].iter_mut().enumerate() {
             let slot = self.graphs.slot_id(node, *word);
             self.graphs.reach(slot);
@@ -246,7 +246,7 @@ impl<'a> Network<'a> {
         self.graphs.credit.earn_for_move();
 
         // The node changes before anything is sent, because it may send to itself.
-        let mut next = SearchState::from_slice(state);
+        let mut next = SearchState::from(state);
         let node = self.graphs.event(taken.event).node;
         next[node] = match taken.word_after.get() {
             Some(word) => word,
@@ -289,7 +289,7 @@ impl<'a> Network<'a> {
     ///
     /// A move belongs to the row of one word, so the cached result is right in every state that has the move.
     fn compute_word_after(&mut self, word: Word, taken: &NodeMove) -> Word {
-        let mut inbox = Inbox::from_slice(self.inbox(word));
+        let mut inbox = Inbox::from(self.inbox(word));
         if let Some(index) = inbox.iter().position(|flight| flight.message == taken.event) {
             match taken.handling {
                 Handling::Take if self.graphs.delivery() == Delivery::Repeated => inbox[index].has_arrived = true,
@@ -316,7 +316,7 @@ impl<'a> Network<'a> {
             return;
         }
 
-        let mut inbox = Inbox::from_slice(self.inbox(before));
+        let mut inbox = Inbox::from(self.inbox(before));
         inbox.push(Flight { message, has_arrived: false });
         *receiver = self.word(self.slot(before), inbox);
         self.with_message.insert((before, message), *receiver);

@@ -24,7 +24,7 @@
 //! `lacks(Guard::…)` is `true` only in a test, which switches that rule off to show that it is needed.
 
 use rustc_hash::FxHashSet;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::proof::decoupled::guards::Guard;
 use crate::proof::decoupled::tables::{RoundStop, StarPlace, StarTables};
@@ -91,7 +91,7 @@ impl Duty {
         owed: FairInstance,
     ) -> Result<bool, RoundStop> {
         let mut seen = FxHashSet::default();
-        let mut pending: SmallVec<[(u32, FairInstance); 8]> = smallvec![(first, owed)];
+        let mut pending: SmallVec<(u32, FairInstance), 8> = SmallVec::from([(first, owed)]);
 
         while let Some((vertex, owed)) = pending.pop() {
             let is_owed = self.owed_by(tables, component.place(vertex))?.contains(&owed);
@@ -120,7 +120,7 @@ impl Duty {
         self,
         tables: &mut StarTables<'_, '_>,
         (centre, part): StarPlace,
-    ) -> Result<SmallVec<[FairInstance; 8]>, RoundStop> {
+    ) -> Result<SmallVec<FairInstance, 8>, RoundStop> {
         let row = tables.row(centre, part)?;
 
         let steps = row.owed.iter().filter(|owed| self.has_deadlines || !owed.is_deadline).map(|owed| owed.instance);

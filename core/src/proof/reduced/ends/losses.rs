@@ -80,7 +80,7 @@ fn losses_of(cx: &EndContext<'_, '_>, pair: &PairView<'_>, at: &Position, debts:
 
 /// Returns whether a message, or an answer that follows from it, must change a node of the pair.
 fn is_urgent(pair: &PairView<'_>, at: &Position, first: Debt) -> bool {
-    let mut messages = Debts::from_slice(&[first]);
+    let mut messages = Debts::from(&[first]);
 
     let mut done_count = 0;
     while let Some(&message) = messages.get(done_count) {

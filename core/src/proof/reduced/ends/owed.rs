@@ -63,7 +63,7 @@ pub(super) struct Debt {
 }
 
 /// Ascending, with a debt for each copy.
-pub(super) type Debts = SmallVec<[Debt; 6]>;
+pub(super) type Debts = SmallVec<Debt, 6>;
 
 /// Maps each position that a pair reaches to its least sets of debts. None of them includes another.
 pub(super) type LeastDebts = IndexMap<Position, Vec<Debts>, FxBuildHasher>;
@@ -191,7 +191,7 @@ impl DebtSearch<'_, '_> {
             return Ok(());
         }
 
-        let mut debts = Debts::from_slice(debts);
+        let mut debts = debts.clone();
         if let Some(paid_ix) = paid_ix {
             debts.remove(paid_ix);
         }

@@ -126,7 +126,7 @@ impl Side {
     /// Returns the number of the list of those messages that go to the partner.
     fn output(&mut self, cx: &EndContext<'_, '_>, sends: &[Receipt]) -> OutputId {
         let to_partner = sends.iter().filter(|(receiver, _)| *receiver as usize == self.partner);
-        let places: SmallVec<[u32; 4]> = to_partner.map(|it| cx.tables.address(cx.message_id(*it)).place).collect();
+        let places: SmallVec<u32, 4> = to_partner.map(|it| cx.tables.address(cx.message_id(*it)).place).collect();
         self.outputs.intern(&places)
     }
 

@@ -182,7 +182,7 @@ impl<'a> RelaxedRound<'a> {
     /// properties in that state, which may be none.
     pub(super) fn begin(&mut self, open: PropertySet) -> UnconfirmedFinding {
         let (start, sent) = self.nodes.start();
-        let mut state = RoundState::from_slice(&start);
+        let mut state = RoundState::from(&*start);
         for (node, word) in state[..self.node_count].iter_mut().enumerate() {
             *word = self.words.first_word(node, *word);
         }
@@ -242,7 +242,7 @@ impl<'a> RelaxedRound<'a> {
     /// stored state covers that image, or if the round scouts and learns nothing from it.
     #[inline]
     fn store_image(&mut self, successor: &[Word], parent: u32) -> bool {
-        let mut image = RoundState::from_slice(successor);
+        let mut image = RoundState::from(successor);
         self.image_chooser.represent(&mut self.words, &mut image);
 
         let is_wanted = match &mut self.scout_memory {
@@ -409,7 +409,7 @@ impl<'a> RelaxedRound<'a> {
     }
 
     pub(super) fn state(&self, number: u32) -> RoundState {
-        RoundState::from_slice(self.states.state(number))
+        RoundState::from(self.states.state(number))
     }
 
     /// Fills `words` with the word of a node in an expanded state, and then those that it reaches by steps that wait.

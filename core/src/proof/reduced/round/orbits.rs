@@ -38,10 +38,10 @@ use crate::store::{Numbered, grown};
 use crate::system::Word;
 
 /// Exchanges, to be applied one after the other.
-pub(super) type Renaming = SmallVec<[Exchange; 16]>;
+pub(super) type Renaming = SmallVec<Exchange, 16>;
 
 /// A signature for each node.
-type Signatures = SmallVec<[u64; 16]>;
+type Signatures = SmallVec<u64, 16>;
 
 /// The most orders of tied nodes that are tried. Leaving some out only costs states.
 const ORDERS_MAX: usize = 720;
@@ -115,7 +115,7 @@ impl ImageChooser {
             None => self.renamings.insert_full(order.renaming.clone()).0,
         };
 
-        for word in RoundState::from_slice(&state[..node_count]) {
+        for word in RoundState::from(&state[..node_count]) {
             let known = self.word_images.entry((word, number as u32));
             let (node, image) = *known.or_insert_with(|| words.image(word, &order.renaming));
             // A pool shows its key as its slot. Whether keys are symmetric is checked only after the round.
@@ -135,7 +135,7 @@ impl ImageChooser {
     /// does not depend on the order of the nodes.
     fn signatures_of(&mut self, words: &mut RoundWords<'_>, node_words: &[Word]) -> Signatures {
         let node_count = node_words.len();
-        let mut sums = Signatures::from_elem(0, node_count);
+        let mut sums: Signatures = smallvec::from_elem(0, node_count);
 
         for &word in node_words {
             let start = word as usize * node_count;
@@ -265,7 +265,7 @@ fn best_order(images: &mut SlotImages<'_>, slots: &RoundState, ties: &[Exchange]
         let order_ix = changing_counts.len();
         let mut changing_count = 0;
         for &tie in ties {
-            let mut image = RoundState::from_slice(&orders[order_ix]);
+            let mut image = orders[order_ix].clone();
             exchange_slots(images, &mut image, tie);
 
             let (image_ix, is_new) = orders.insert_full(image);

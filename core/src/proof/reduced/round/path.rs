@@ -31,8 +31,8 @@ impl RelaxedRound<'_> {
         let mut steps = Vec::new();
 
         for pair in self.states.path_to(last.from).windows(2) {
-            let before = RoundState::from_slice(self.states.state(pair[0]));
-            let after = RoundState::from_slice(self.states.state(pair[1]));
+            let before = RoundState::from(self.states.state(pair[0]));
+            let after = RoundState::from(self.states.state(pair[1]));
             let (node, departure, renaming) = self.find_step_to_image(&before, &after)?;
 
             self.append_steps(node, departure, &mut steps);
@@ -44,7 +44,7 @@ impl RelaxedRound<'_> {
         }
 
         // A finding has the state as its step has left it, and not an image.
-        let before = RoundState::from_slice(self.states.state(last.from));
+        let before = RoundState::from(self.states.state(last.from));
         self.list_successors(&before, last.node);
         let departure = self.successors.iter().find(|successor| successor.state == last.result)?.departure;
         self.append_steps(last.node, departure, &mut steps);

@@ -71,7 +71,7 @@ impl Stopovers {
         self.stopovers.insert(Stopover { word: state[node], budgets_ix: UNSPENT });
         self.arrivals.clear();
         self.budgets.clear();
-        self.budgets.push(RoundState::from_slice(state));
+        self.budgets.push(RoundState::from(state));
         self.taken.clear();
     }
 
@@ -88,7 +88,7 @@ impl Stopovers {
     /// Returns the expanded state with the budgets of a stopover. The caller must set the word of the expanded node.
     #[inline]
     pub(super) fn state_with_budgets(&self, stopover: Stopover) -> RoundState {
-        RoundState::from_slice(&self.budgets[stopover.budgets_ix as usize])
+        self.budgets[stopover.budgets_ix as usize].clone()
     }
 
     /// Notes a step from a stopover to the word `after`. Returns `false` if that step has already led to this word with
@@ -121,7 +121,7 @@ impl Stopovers {
         if is_new {
             self.arrivals.push(arrival);
             if known_ix.is_none() {
-                self.budgets.push(RoundState::from_slice(after));
+                self.budgets.push(RoundState::from(after));
             }
         }
         true

@@ -45,7 +45,7 @@ use crate::store::Numbered;
 use crate::system::{PropertySet, Word};
 
 /// A word for each node, then the history, then the budgets.
-pub(super) type RoundState = SmallVec<[Word; 16]>;
+pub(super) type RoundState = SmallVec<Word, 16>;
 
 /// What a word stands for.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -284,7 +284,7 @@ impl<'a> RoundWords<'a> {
     /// evaluated.
     #[inline]
     pub(super) fn without_inboxes(&self, state: &[Word]) -> RoundState {
-        let mut slots = RoundState::from_slice(state);
+        let mut slots = RoundState::from(state);
         for word in &mut slots[..self.tables.node_count()] {
             *word = self.slot(*word);
         }
