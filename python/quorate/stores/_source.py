@@ -24,8 +24,8 @@ def _written(node: ast.Lambda) -> set[Any]:
 def _is_body_of(node: ast.Lambda, code: CodeType) -> bool:
     """Whether an instruction has the place of that body. Python 3.10 keeps no columns, so there the words must tell."""
     body = node.body
-    places = getattr(code, "co_positions", tuple)()
-    return (body.lineno, body.end_lineno, body.col_offset, body.end_col_offset) in places
+    place = (body.lineno, body.end_lineno, body.col_offset, body.end_col_offset)
+    return hasattr(code, "co_positions") and place in code.co_positions()
 
 
 def source(function: Any) -> str:
