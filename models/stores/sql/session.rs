@@ -18,7 +18,7 @@ pub struct Session(Id, u8, #[serde(skip)] Task);
 #[cfg(feature = "python")]
 type Task = Option<&'static Term>;
 #[cfg(not(feature = "python"))]
-type Task = Option<std::convert::Infallible>;
+type Task = Option<!>;
 
 impl Session {
     /// One of several sessions of a client, such as a pool. A client's only session has the number 0.
@@ -66,7 +66,7 @@ impl From<Id> for Session {
 impl Hash for Session {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.0, self.1).hash(state);
-        if let Some(task) = self.2 {
+        if let Some(task) = &self.2 {
             task.hash(state);
         }
     }
@@ -83,7 +83,7 @@ impl Debug for Session {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut tuple = f.debug_tuple("Session");
         tuple.field(&self.0).field(&self.1);
-        if let Some(task) = self.2 {
+        if let Some(task) = &self.2 {
             tuple.field(&task);
         }
         tuple.finish()
