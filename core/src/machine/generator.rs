@@ -1,7 +1,5 @@
 //! A random number generator for `rand`, whose results the search chooses.
 
-use std::convert::Infallible;
-
 use super::random::{Draw, Random};
 
 /// The most things that a generator can choose among. It has a result for each of their orders.
@@ -97,17 +95,17 @@ impl rand_core_09::RngCore for Generator {
 }
 
 impl rand_chacha::rand_core::TryRng for Generator {
-    type Error = Infallible;
+    type Error = !;
 
-    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+    fn try_next_u32(&mut self) -> Result<u32, !> {
         Ok(self.word())
     }
 
-    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+    fn try_next_u64(&mut self) -> Result<u64, !> {
         Ok(self.double_word())
     }
 
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), !> {
         self.fill(bytes);
         Ok(())
     }

@@ -7,7 +7,6 @@
 //! `G`. The layers are `{S}`, `{X, Y, Z}` and `{G}`. A backward pass leaves `{S}`, `{Y, Z}` and `{G}`, so the forward
 //! pass cannot get stuck. It takes `b`.
 
-use std::convert::Infallible;
 use std::hash::Hash;
 
 use hashbrown::HashSet;
@@ -80,7 +79,7 @@ impl<'w, W: Walk> Layers<'w, W> {
 
     /// Computes the next layer. Returns `false` if it is empty.
     pub(super) fn advance(&mut self) -> bool {
-        let Ok(has_nodes) = self.advance_within(|| Ok::<(), Infallible>(()));
+        let Ok(has_nodes) = self.advance_within(|| Ok::<(), !>(()));
         has_nodes
     }
 
