@@ -17,7 +17,7 @@ pub(super) fn memory_share() -> u64 {
 
 #[cfg(not(target_os = "linux"))]
 fn available_bytes(assumed_free: u64) -> u64 {
-    let mut system = sysinfo::System::new();
+    let Ok(mut system) = sysinfo::System::new() else { return assumed_free };
     system.refresh_memory();
     Some(system.available_memory()).filter(|bytes| *bytes > 0).unwrap_or(assumed_free)
 }
