@@ -35,7 +35,7 @@ impl Place {
             let path = absolute(file).ok()?;
             let whole = path.to_string_lossy().replace('\\', "/");
             let is_users = !path.starts_with(&own) && !FOREIGN.iter().any(|part| whole.contains(part));
-            Some(Self { file: file.trim_start_matches("./").to_owned(), line: line.parse().ok()? }).filter(|_| is_users)
+            is_users.then_some(Self { file: file.trim_start_matches("./").to_owned(), line: line.parse().ok()? })
         })
     }
 
