@@ -55,7 +55,7 @@ pub fn model_entry<Arguments, B: BuildDesign<Arguments>>(name: &'static str, bui
         let deviations = deviation_ixs.iter().fold(Deviations::none(), |all, ix| all.with(B::Deviation::ALL[*ix]));
         build.build(B::Params::from_values(values), deviations)
     };
-    DesignEntry::new(name, B::Params::schema(), B::Deviation::CARDS, Box::new(from_values))
+    DesignEntry::new(name, B::Params::schema(), B::Deviation::CARDS, from_values)
 }
 
 /// The functions that [`model_entry`] accepts. `Arguments` only keeps their two forms apart.

@@ -9,7 +9,7 @@
 //! made for speed, and describes nothing. So `replay` repeats each run with the model's own `next_state`, and a `presenter`
 //! turns its states and steps into data.
 //!
-//! `design` numbers its `states`, and knows them by `Hash` and `==`, or by a `fingerprint`. Actions are shown by their
+//! `design` holds each state in a `stage`, which hides its type. It numbers these `states`, and knows them by `Hash` and `==`, or by a `fingerprint`. Actions are shown by their
 //! `Debug` text, as choices of the one node `model`.
 
 mod actors;
@@ -22,6 +22,7 @@ mod fingerprint;
 mod presenter;
 mod replay;
 mod route;
+mod stage;
 mod states;
 mod timers;
 

@@ -29,7 +29,12 @@ pub(crate) fn hash_of<T: Hash + ?Sized>(value: &T) -> u32 {
 pub(crate) fn long_hash_of<T: Hash + ?Sized>(value: &T) -> u64 {
     let mut hasher = FxHasher::default();
     value.hash(&mut hasher);
+    long_hash_from(&hasher)
+}
 
+/// The [long hash](long_hash_of) of what a hasher has been given.
+#[inline]
+pub(crate) fn long_hash_from(hasher: &FxHasher) -> u64 {
     hasher.finish().wrapping_mul(0x9E37_79B9_7F4A_7C15)
 }
 

@@ -16,7 +16,7 @@ mod values;
 pub(crate) use chunks::Chunks;
 pub(crate) use index::Index;
 pub use intern::Interner;
-pub(crate) use intern::long_hash_of;
+pub(crate) use intern::{long_hash_from, long_hash_of};
 pub(crate) use local::{Numbered, grown};
 pub(crate) use names::static_name;
 pub(crate) use pages::Pages;

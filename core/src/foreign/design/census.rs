@@ -5,16 +5,16 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use indexmap::IndexSet;
 use rustc_hash::FxHashSet;
 
-use super::declaration::DesignModel;
 use super::flaws::for_each_successor;
-use super::stage::Stage;
 use super::system::DesignSystem;
 use crate::cluster::census::{RISES_MAX, Tally, drop_bounded_by, growing, largest, magnitude};
 use crate::foreign::presenter::text_of;
+use crate::foreign::stage::Stage;
 use crate::machine::abridged_value;
 use crate::store::long_hash_of;
 use crate::system::{Census, Oversight, Payload, Survey, TransitionSystem, Value, Word};
@@ -27,12 +27,12 @@ const WALKED_TEXT_BYTES_MAX: usize = 16 << 20;
 /// Deeper fields count as part of the one that contains them.
 const DEPTH_MAX: usize = 4;
 
-impl<M: DesignModel> DesignSystem<M> {
+impl DesignSystem {
     /// The texts of the states in the first levels, which are at most `states_max`, but at least the initial ones.
     fn first_levels(&self, states_max: usize) -> Vec<Vec<String>> {
         let mut levels = Vec::new();
         let mut sample = Sample { known: FxHashSet::default(), bytes: 0, states_max, level: Vec::new() };
-        self.machine().initial.iter().for_each(|stage| sample.add(stage.clone()));
+        self.machine().initial.iter().for_each(|stage| sample.add(Arc::clone(stage)));
 
         // A level that is cut short would depend on the order of the actions.
         while !sample.level.is_empty() && (levels.is_empty() || !sample.is_full()) {
@@ -50,21 +50,21 @@ impl<M: DesignModel> DesignSystem<M> {
 }
 
 /// The states that a census has reached.
-struct Sample<S> {
+struct Sample {
     /// The hashes of their texts. A collision changes a count, and no verdict.
     known: FxHashSet<u64>,
     bytes: usize,
     states_max: usize,
     /// The next level, with the text of each state.
-    level: Vec<(Stage<S>, String)>,
+    level: Vec<(Arc<Stage>, String)>,
 }
 
-impl<S: std::fmt::Debug> Sample<S> {
+impl Sample {
     fn is_full(&self) -> bool {
         self.known.len() > self.states_max || self.bytes > TEXT_BYTES_MAX
     }
 
-    fn add(&mut self, stage: Stage<S>) {
+    fn add(&mut self, stage: Arc<Stage>) {
         if self.is_full() {
             return;
         }
@@ -103,7 +103,7 @@ fn has_fields(value: &Value) -> bool {
     matches!(value, Value::Variant { payload: Payload::Fields(_), .. })
 }
 
-impl<M: DesignModel> Survey for DesignSystem<M> {
+impl Survey for DesignSystem {
     fn fingerprint(&self) -> Option<u64> {
         None
     }

@@ -1,32 +1,24 @@
 //! What a specification says besides its initial states and its actions.
 
 use std::fmt::{self, Debug};
-use std::hash::Hash;
 use std::sync::Arc;
 
 use stateright::Model;
 
+use super::actions::Action;
+use super::code::{Code, DesignModel, ModelCode};
 use super::properties::{Claim, Condition, OfState, Reason};
 use super::truth::Truth;
 use crate::foreign::cards::kind_of;
 use crate::foreign::fingerprint::{Encode, Fingerprint};
 use crate::foreign::presenter::text_of;
+use crate::foreign::stage::{Stage, State};
 use crate::running::attempt;
+use crate::store::cast;
 use crate::system::{Level, PropertyKind};
 
-/// The models that can be a [`Design`]. Their states and actions are shown by their `Debug` texts.
-pub trait DesignModel:
-    Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync + 'static
-{
-}
-
-impl<M> DesignModel for M where
-    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync + 'static
-{
-}
-
-pub(super) type Representative<M> = Box<dyn Fn(&M, &<M as Model>::State) -> <M as Model>::State + Send + Sync>;
-pub(super) type FairnessOf<M> = Box<dyn Fn(&<M as Model>::Action) -> Fair + Send + Sync>;
+pub(super) type Representative = Box<dyn Fn(&dyn Code, &dyn State) -> Arc<Stage> + Send + Sync>;
+type FairnessOf = Box<dyn Fn(&dyn Action) -> Fair + Send + Sync>;
 
 /// A stateright model, with the properties, the symmetry and the fairness that stateright cannot state.
 ///
@@ -64,18 +56,23 @@ pub(super) type FairnessOf<M> = Box<dyn Fn(&<M as Model>::Action) -> Fair + Send
 /// may [say why it is false](Truth).
 #[must_use = "a design checks nothing until it is given to `model_entry`"]
 pub struct Design<M: Model> {
-    pub(super) model: M,
-    pub(super) claims: Vec<Claim<M>>,
-    pub(super) representative: Option<Representative<M>>,
-    pub(super) fingerprint: Option<Encode<M::State>>,
-    pub(super) fairness: DeclaredFairness<M>,
+    model: M,
+    encode: Option<Encode<M::State>>,
+    declaration: Declaration,
+}
+
+/// What a design adds to the code of its model.
+pub(super) struct Declaration {
+    pub(super) claims: Vec<Claim>,
+    pub(super) representative: Option<Representative>,
+    pub(super) fairness: DeclaredFairness,
 }
 
 /// What liveness properties assume.
-pub(super) enum DeclaredFairness<M: Model> {
+pub(super) enum DeclaredFairness {
     /// This level for each action on its own.
     OfEachAction(Level),
-    ByClass(FairnessOf<M>),
+    ByClass(FairnessOf),
 }
 
 /// The fairness of an action, and the class of actions that share it. [`Design::fair`] has an example.
@@ -112,7 +109,8 @@ impl<M: DesignModel> Design<M> {
     pub fn new(model: M) -> Self {
         let own = model.properties();
         let fairness = DeclaredFairness::OfEachAction(Level::Progress);
-        let mut design = Self { model, claims: Vec::new(), representative: None, fingerprint: None, fairness };
+        let declaration = Declaration { claims: Vec::new(), representative: None, fairness };
+        let mut design = Self { model, encode: None, declaration };
         for property in own {
             design = design.about_states(property.name, kind_of(&property.expectation), property.condition);
         }
@@ -167,11 +165,15 @@ impl<M: DesignModel> Design<M> {
         name: &str,
         condition: impl Fn(&M, &M::State, &M::State) -> T + Send + Sync + 'static,
     ) -> Self {
-        let condition = Arc::new(condition);
+        let condition = Arc::new(move |code: &dyn Code, before: &dyn State, after: &dyn State| {
+            condition(ModelCode::model_of(code), cast(before), cast(after))
+        });
         let explained = Arc::clone(&condition);
 
-        let holds = move |model: &M, before: &M::State, after: &M::State| condition(model, before, after).is_true();
-        let reason = move |model: &M, before: &M::State, after: &M::State| explained(model, before, after).reason();
+        let holds =
+            move |code: &dyn Code, before: &dyn State, after: &dyn State| condition(code, before, after).is_true();
+        let reason =
+            move |code: &dyn Code, before: &dyn State, after: &dyn State| explained(code, before, after).reason();
         self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Arc::new(holds)), Box::new(reason))
     }
 
@@ -182,8 +184,9 @@ impl<M: DesignModel> Design<M> {
         trigger: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
         goal: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
     ) -> Self {
+        let trigger: OfState = Arc::new(move |code, state| trigger(ModelCode::model_of(code), cast(state)));
         let (goal, reason) = with_reason(goal);
-        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Arc::new(trigger), goal }, reason)
+        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger, goal }, reason)
     }
 
     /// States properties for each member of a set. Those that `add` gives one name become one property, which holds if it
@@ -191,10 +194,10 @@ impl<M: DesignModel> Design<M> {
     pub fn for_each<T: Debug>(mut self, members: impl IntoIterator<Item = T>, add: impl Fn(Self, T) -> Self) -> Self {
         for member in members {
             let name = text_of(&member);
-            let first_added = self.claims.len();
+            let first_added = self.declaration.claims.len();
             self = add(self, member);
 
-            for claim in self.claims.iter_mut().skip(first_added) {
+            for claim in self.declaration.claims.iter_mut().skip(first_added) {
                 claim.members.insert(0, name.clone());
             }
         }
@@ -206,8 +209,11 @@ impl<M: DesignModel> Design<M> {
     /// `representative` must return the same state for all renamings of a state, such as the least of them. A check tests
     /// that, and that the actions and the properties treat the members alike. It is a test, and no proof. So a property
     /// holds only if a search without the symmetry agrees, unless the check has `--reduce symmetry`.
-    pub fn symmetry(self, representative: impl Fn(&M, &M::State) -> M::State + Send + Sync + 'static) -> Self {
-        Self { representative: Some(Box::new(representative)), ..self }
+    pub fn symmetry(mut self, representative: impl Fn(&M, &M::State) -> M::State + Send + Sync + 'static) -> Self {
+        let of_any =
+            move |code: &dyn Code, state: &dyn State| Stage::at(representative(ModelCode::model_of(code), cast(state)));
+        self.declaration.representative = Some(Box::new(of_any));
+        self
     }
 
     /// Takes states with the same [fingerprint](Fingerprint) for equal, without comparing them. That is faster, and needs
@@ -221,7 +227,7 @@ impl<M: DesignModel> Design<M> {
 
     #[doc(hidden)]
     pub fn with_fingerprint(self, fingerprint: Option<Encode<M::State>>) -> Self {
-        Self { fingerprint, ..self }
+        Self { encode: fingerprint, ..self }
     }
 
     /// Gives each action its fairness and its class.
@@ -237,14 +243,20 @@ impl<M: DesignModel> Design<M> {
     ///     Action::Crash => Fair::NONE,
     /// };
     /// ```
-    pub fn fair(self, fairness: impl Fn(&M::Action) -> Fair + Send + Sync + 'static) -> Self {
-        Self { fairness: DeclaredFairness::ByClass(Box::new(fairness)), ..self }
+    pub fn fair(mut self, fairness: impl Fn(&M::Action) -> Fair + Send + Sync + 'static) -> Self {
+        self.declaration.fairness = DeclaredFairness::ByClass(Box::new(move |action| fairness(cast(action))));
+        self
     }
 
     /// Gives each action on its own this level, which a check can replace.
     #[doc(hidden)]
-    pub fn with_level(self, level: Level) -> Self {
-        Self { fairness: DeclaredFairness::OfEachAction(level), ..self }
+    pub fn with_level(mut self, level: Level) -> Self {
+        self.declaration.fairness = DeclaredFairness::OfEachAction(level);
+        self
+    }
+
+    pub(super) fn into_parts(self) -> (Box<dyn Code>, Declaration) {
+        (Box::new(ModelCode { model: Arc::new(self.model), encode: self.encode }), self.declaration)
     }
 
     fn about_states<T: Truth>(
@@ -257,8 +269,8 @@ impl<M: DesignModel> Design<M> {
         self.with(name, kind, Condition::OfState(condition), reason)
     }
 
-    fn with(mut self, name: &str, kind: PropertyKind, condition: Condition<M>, reason: Reason<M>) -> Self {
-        self.claims.push(Claim { name: name.to_owned(), kind, members: Vec::new(), condition, reason });
+    fn with(mut self, name: &str, kind: PropertyKind, condition: Condition, reason: Reason) -> Self {
+        self.declaration.claims.push(Claim { name: name.to_owned(), kind, members: Vec::new(), condition, reason });
         self
     }
 }
@@ -266,23 +278,24 @@ impl<M: DesignModel> Design<M> {
 /// Divides a condition into its truth, which searches need, and its reason, which reports need.
 fn with_reason<M: DesignModel, T: Truth>(
     condition: impl Fn(&M, &M::State) -> T + Send + Sync + 'static,
-) -> (OfState<M>, Reason<M>) {
-    let condition = Arc::new(condition);
+) -> (OfState, Reason) {
+    let condition =
+        Arc::new(move |code: &dyn Code, state: &dyn State| condition(ModelCode::model_of(code), cast(state)));
     let explained = Arc::clone(&condition);
 
-    let holds = move |model: &M, state: &M::State| condition(model, state).is_true();
-    let reason = move |model: &M, _: &M::State, state: &M::State| explained(model, state).reason();
+    let holds = move |code: &dyn Code, state: &dyn State| condition(code, state).is_true();
+    let reason = move |code: &dyn Code, _: &dyn State, state: &dyn State| explained(code, state).reason();
     (Arc::new(holds), Box::new(reason))
 }
 
 impl<M: Model> Debug for Design<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = Vec::from_iter(self.claims.iter().map(|claim| &claim.name));
+        let names = Vec::from_iter(self.declaration.claims.iter().map(|claim| &claim.name));
         f.debug_struct("Design").field("properties", &names).finish_non_exhaustive()
     }
 }
 
-impl<M: Model<Action: Debug>> DeclaredFairness<M> {
+impl DeclaredFairness {
     /// The level that the cards of the properties have. The level of a class can only be lower.
     pub(super) fn level_max(&self) -> Level {
         match self {
@@ -292,7 +305,7 @@ impl<M: Model<Action: Debug>> DeclaredFairness<M> {
     }
 
     /// The class of an action, with the highest level that a check can give it.
-    pub(super) fn of(&self, action: &M::Action) -> Fair {
+    pub(super) fn of(&self, action: &dyn Action) -> Fair {
         match self {
             Self::OfEachAction(_) => Fair::strong(action),
             Self::ByClass(fairness) => attempt(|| fairness(action))

@@ -2,7 +2,8 @@
 
 use std::sync::OnceLock;
 
-use super::declaration::{Design, DesignModel};
+use super::code::{Code, DesignModel};
+use super::declaration::{Declaration, Design};
 use super::flaws::require_determinism;
 use super::machine::Machine;
 use super::properties::{Properties, Safety};
@@ -11,47 +12,57 @@ use crate::cluster::{
     AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, deviation_places,
     parameter_values,
 };
-use crate::hash_maps::{Code, Repeats, watch};
+use crate::hash_maps::{self, Repeats, watch};
 use crate::model::{DeviationCard, Environment, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use crate::running::{caught, key};
 use crate::system::{Explain, Fairness, ObservableCard, PropertyCard};
 
 /// Makes the design from the value of each parameter, and from the indices of the deviations that are on.
-type Build<M> = dyn Fn(&[ParamValue], &[usize]) -> Design<M> + Send + Sync;
+type Build = dyn Fn(&[ParamValue], &[usize]) -> Parts + Send + Sync;
+type Parts = (Box<dyn Code>, Declaration);
 
 /// The catalogue's line for a design.
-pub struct DesignEntry<M: DesignModel> {
+pub struct DesignEntry {
     name: &'static str,
     parameters: Vec<Parameter>,
     deviations: &'static [DeviationCard],
-    build: Box<Build<M>>,
+    build: Box<Build>,
+    overflow_probe: fn() -> u8,
     /// The properties with the default parameters.
     cards: OnceLock<Result<Vec<PropertyCard>, String>>,
 }
 
-impl<M: DesignModel> DesignEntry<M> {
+impl DesignEntry {
     /// A design that is built when a check needs it.
-    pub fn new(
+    pub fn new<M: DesignModel>(
         name: &'static str,
         parameters: Vec<Parameter>,
         deviations: &'static [DeviationCard],
-        build: Box<Build<M>>,
+        build: impl Fn(&[ParamValue], &[usize]) -> Design<M> + Send + Sync + 'static,
     ) -> Self {
-        Self { name, parameters, deviations, build, cards: OnceLock::new() }
+        Self {
+            name,
+            parameters,
+            deviations,
+            build: Box::new(move |values, deviation_ixs| build(values, deviation_ixs).into_parts()),
+            // `Add::add` has the overflow checks of the crate that instantiates this code.
+            overflow_probe: || std::ops::Add::add(std::hint::black_box(u8::MAX), 1),
+            cards: OnceLock::new(),
+        }
     }
 
-    fn design(&self, values: &[ParamValue], deviations: &[usize]) -> Result<Design<M>, String> {
+    fn design(&self, values: &[ParamValue], deviations: &[usize]) -> Result<Parts, String> {
         caught(|| (self.build)(values, deviations)).map_err(|panic| format!("building the model panicked: {panic}"))
     }
 
-    fn design_of(&self, instance: &Instance) -> Result<Design<M>, String> {
+    fn design_of(&self, instance: &Instance) -> Result<Parts, String> {
         self.design(&parameter_values(&self.parameters, instance)?, &deviation_places(self.deviations, instance)?)
     }
 
     fn default_cards(&self) -> Result<&[PropertyCard], &String> {
         let compute = || {
             let defaults = Vec::from_iter(self.parameters.iter().map(|parameter| parameter.domain.default_value()));
-            let Design { claims, fairness, .. } = self.design(&defaults, &[])?;
+            let (_, Declaration { claims, fairness, .. }) = self.design(&defaults, &[])?;
             Ok(Properties::new(claims, Fairness::all(fairness.level_max()))?.own_cards().to_vec())
         };
         self.cards.get_or_init(compute).as_deref()
@@ -72,7 +83,7 @@ impl<M: DesignModel> DesignEntry<M> {
         }
 
         let (design, has_maps) = watch(|| self.design_of(instance));
-        let Design { model, claims, representative, fingerprint, fairness } = design?;
+        let (code, Declaration { claims, representative, fairness }) = design?;
         if reductions.symmetry && representative.is_none() {
             return Err(format!("`{}` declares no symmetry: add one with `Design::symmetry`", self.name));
         }
@@ -85,7 +96,7 @@ impl<M: DesignModel> DesignEntry<M> {
         }
 
         let (machine, starts_with_maps) =
-            watch(|| caught(|| Machine::new(model, safety, representative, fingerprint, fairness, key(self.name))));
+            watch(|| caught(|| Machine::new(code, safety, representative, fairness, key(self.name))));
         let machine = machine.map_err(|panic| format!("computing the initial states panicked: {panic}"))?;
         if machine.initial.is_empty() {
             return Err(format!("`{}` has no initial state within its boundary, so nothing can be checked", self.name));
@@ -94,7 +105,7 @@ impl<M: DesignModel> DesignEntry<M> {
 
         let repeats = Repeats::default();
         if has_maps || starts_with_maps {
-            repeats.count_call(Code::Step);
+            repeats.count_call(hash_maps::Code::Step);
         }
         Ok(Box::new(DesignSystem::new(machine, properties, reductions.symmetry, repeats)))
     }
@@ -118,7 +129,7 @@ impl<M: DesignModel> DesignEntry<M> {
     }
 }
 
-impl<M: DesignModel> Entry for DesignEntry<M> {
+impl Entry for DesignEntry {
     fn card(&self) -> ProtocolInfo {
         ProtocolInfo::new(self.name, "A design without nodes")
     }
@@ -161,7 +172,7 @@ impl<M: DesignModel> Entry for DesignEntry<M> {
     }
 }
 
-impl<M: DesignModel> CompiledCode for DesignEntry<M> {
+impl CompiledCode for DesignEntry {
     fn family(&self) -> Option<&'static str> {
         None
     }
@@ -171,7 +182,6 @@ impl<M: DesignModel> CompiledCode for DesignEntry<M> {
     }
 
     fn overflow_probe(&self) -> Option<fn() -> u8> {
-        // `Add::add` has the overflow checks of the crate that instantiates this code.
-        Some(|| std::ops::Add::add(std::hint::black_box(u8::MAX), 1))
+        Some(self.overflow_probe)
     }
 }

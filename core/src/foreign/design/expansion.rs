@@ -5,21 +5,23 @@
 //! neither a known representative, nor one that this thread has met a moment ago.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use smallvec::SmallVec;
 
-use super::declaration::DesignModel;
-use super::graph::{Expansion, NewStage};
-use super::machine::{Derived, Outcome, USUAL_ACTIONS, Unchanged};
-use super::stage::Stage;
+use super::actions::USUAL_ACTIONS;
+use super::derived::Derived;
+use super::graph::Expansion;
+use super::machine::Outcome;
 use super::system::DesignSystem;
-use crate::foreign::states::{Key, Origin};
+use crate::foreign::stage::Stage;
+use crate::foreign::states::{Key, NewStage, Origin};
 use crate::hash_maps::{forget_new_maps, has_new_map};
 use crate::running::Handler;
 use crate::system::{Batch, Expanded, OwnExpansion, PropertySet, Word};
 
-impl<M: DesignModel> OwnExpansion for DesignSystem<M> {
+impl OwnExpansion for DesignSystem {
     fn expand_batch(&self, batch: &mut Batch, open_steps: PropertySet) -> Vec<Expanded> {
         self.expansion_count.fetch_add(batch.state_count as u64, Ordering::Relaxed);
         let shares =
@@ -28,11 +30,10 @@ impl<M: DesignModel> OwnExpansion for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> DesignSystem<M> {
+impl DesignSystem {
     /// Returns the states that are terminal, or violate a step property.
-    fn expand_share(&self, share: Range<usize>, expansion: &mut Expansion<'_, M>, open: PropertySet) -> Vec<Expanded> {
+    fn expand_share(&self, share: Range<usize>, expansion: &mut Expansion<'_>, open: PropertySet) -> Vec<Expanded> {
         let mut notable = Vec::new();
-        let mut actions = Vec::new();
 
         // Once is enough, because each call of the model is followed by `has_new_map`, which forgets them too.
         forget_new_maps();
@@ -41,8 +42,9 @@ impl<M: DesignModel> DesignSystem<M> {
             let stage = expansion.parent(state_ix);
 
             if open.is_empty() && self.symmetry.is_none() {
-                let offer = |outcome| expansion.offer(state_ix, outcome);
-                self.machine().for_each_action(&stage, &mut actions, Unchanged::Kept, |_| (), offer);
+                for outcome in expansion.offer_successors(state_ix, &stage) {
+                    expansion.offer(state_ix, outcome);
+                }
                 self.repeat_if_due(number, &stage, has_new_map());
             } else {
                 let outcomes = self.with_one_outcome(number, &stage, || self.machine().outcomes(&stage, |_| ()));
@@ -51,13 +53,12 @@ impl<M: DesignModel> DesignSystem<M> {
 
                 match self.symmetry {
                     Some(_) => self.add_representatives(expansion, state_ix, outcomes),
-                    None => outcomes.into_iter().for_each(|outcome| expansion.offer(state_ix, outcome)),
+                    None => outcomes.into_iter().for_each(|outcome| _ = expansion.offer(state_ix, outcome)),
                 }
             }
 
             if expansion.finish(state_ix) || state_ix + 1 == share.end {
-                expansion.number();
-                self.evaluate_new(&expansion.candidates.new);
+                expansion.number(|numbered| self.evaluate_new(&numbered.new));
             }
         }
 
@@ -67,12 +68,7 @@ impl<M: DesignModel> DesignSystem<M> {
     }
 
     /// The `open` step properties that some of these steps violates.
-    fn violated_by_steps(
-        &self,
-        before: &Stage<M::State>,
-        outcomes: &[Outcome<M::State, ()>],
-        open: PropertySet,
-    ) -> PropertySet {
+    fn violated_by_steps(&self, before: &Stage, outcomes: &[Outcome<()>], open: PropertySet) -> PropertySet {
         if open.is_empty() {
             return open;
         }
@@ -80,15 +76,15 @@ impl<M: DesignModel> DesignSystem<M> {
         let _running = self.machine().enter(Handler::Condition);
         self.one_result(before, || {
             let successors = outcomes.iter().filter_map(|outcome| outcome.next.as_ref());
-            let violated = successors.map(|after| self.properties.violated_by(self.model(), [before, after], open));
+            let violated = successors.map(|after| self.properties.violated_by(self.code(), [before, after], open));
             violated.fold(PropertySet::EMPTY, PropertySet::union)
         })
     }
 
     /// Keeps the findings of new states. All properties are evaluated, because a panic of any violates the built-in one.
-    pub(super) fn evaluate_new(&self, new: &[NewStage<M>]) {
+    pub(super) fn evaluate_new(&self, new: &[NewStage]) {
         let _running = self.machine().enter(Handler::Condition);
-        let evaluate = |stage| self.properties.evaluate(self.model(), stage, 0, PropertySet::ALL);
+        let evaluate = |stage: &Stage| self.properties.evaluate(self.code(), stage, 0, PropertySet::ALL);
 
         for (number, stage) in new {
             self.states.keep_findings(*number, evaluate(stage).findings);
@@ -102,19 +98,13 @@ impl<M: DesignModel> DesignSystem<M> {
     }
 
     /// Adds the steps to the representatives of a state's successors.
-    fn add_representatives(
-        &self,
-        expansion: &mut Expansion<'_, M>,
-        state_ix: usize,
-        outcomes: Vec<Outcome<M::State, ()>>,
-    ) {
+    fn add_representatives(&self, expansion: &mut Expansion<'_>, state_ix: usize, outcomes: Vec<Outcome<()>>) {
         let from = expansion.parents[state_ix];
         let step_count = outcomes.len();
 
         let successors = outcomes.iter().filter_map(|outcome| outcome.next.as_ref());
-        let keys: SmallVec<Key, USUAL_ACTIONS> =
-            successors.map(|next| self.states.key(next, &mut expansion.candidates.encoder)).collect();
-        self.states.prefetch_keys(&keys);
+        let keys: SmallVec<Key, USUAL_ACTIONS> = successors.map(|next| expansion.key(next)).collect();
+        keys.iter().for_each(|key| expansion.candidates.prefetch(*key));
 
         let mut keys = keys.into_iter();
         for Outcome { action_ix, next, .. } in outcomes {
@@ -135,10 +125,10 @@ impl<M: DesignModel> DesignSystem<M> {
 
     fn number_of_representative(
         &self,
-        expansion: &mut Expansion<'_, M>,
+        expansion: &mut Expansion<'_>,
         origin: Origin,
         key: Key,
-        stage: Stage<M::State>,
+        stage: Arc<Stage>,
     ) -> Word {
         if let Some(known) = expansion.recent.representative_of(key, &stage) {
             return known;
@@ -146,20 +136,16 @@ impl<M: DesignModel> DesignSystem<M> {
 
         // Walks and paths also number states that are no representatives.
         let is_representative = |number: &Word| Derived::is_representative(self.states.origin(*number).step);
-        if let Some(known) = self.states.known(key, &stage).filter(is_representative) {
+        if let Some(known) = expansion.candidates.known(key, &stage).filter(is_representative) {
             return known;
         }
 
         let running = self.machine().enter(Handler::Condition);
-        expansion.candidates.push(origin, self.tested_representative(&stage));
+        let representative = self.tested_representative(&stage);
         drop(running);
-        expansion.number_candidates();
-        if !expansion.candidates.new.is_empty() {
-            self.evaluate_new(&expansion.candidates.new);
-        }
 
-        let representative = expansion.candidates.numbers[0];
-        expansion.recent.insert(key, stage, representative);
-        representative
+        let number = expansion.number_alone(origin, representative, |new| self.evaluate_new(new));
+        expansion.recent.insert(key, stage, number);
+        number
     }
 }

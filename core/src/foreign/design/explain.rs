@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::declaration::{DeclaredFairness, DesignModel};
+use super::actions::{self, Actions};
+use super::declaration::DeclaredFairness;
+use super::machine::Unchanged;
 use super::properties::Finding;
 use super::system::DesignSystem;
 use crate::foreign::fingerprint::odds_in_words;
@@ -23,7 +25,7 @@ const NAMED_CLASSES_MAX: usize = 6;
 /// The values of so many large states are kept.
 const ABRIDGED_STATES_MAX: usize = 1 << 10;
 
-impl<M: DesignModel> DesignSystem<M> {
+impl DesignSystem {
     /// The actions of the state with this number, in the order of its successors.
     fn action_values(&self, number: Word) -> Arc<[Value]> {
         if let Some((_, actions)) = self.reports.last_actions.lock().as_ref().filter(|(last, _)| *last == number) {
@@ -56,12 +58,12 @@ impl<M: DesignModel> DesignSystem<M> {
     }
 
     fn finding(&self, state: &[Word], property_ix: usize) -> Option<Finding> {
-        self.properties.finding(self.model(), &self.states.get(state[0]), state[1] as usize, property_ix)
+        self.properties.finding(self.code(), &self.states.get(state[0]), state[1] as usize, property_ix)
     }
 
     fn step_finding(&self, before: &[Word], after: &[Word], property_ix: usize) -> Option<Finding> {
         let [old, new] = [before, after].map(|state| self.states.get(state[0]));
-        self.properties.step_finding(self.model(), [&old, &new], property_ix).filter(|_| before[1] == 0)
+        self.properties.step_finding(self.code(), [&old, &new], property_ix).filter(|_| before[1] == 0)
     }
 
     /// The declared fairness of the actions so far, in words. `None` if the model has no classes.
@@ -86,7 +88,7 @@ impl<M: DesignModel> DesignSystem<M> {
 }
 
 /// An action as a value. A failure of `actions` has no action.
-fn value_of_action(action: Option<&impl std::fmt::Debug>) -> Value {
+fn value_of_action(action: Option<&dyn actions::Action>) -> Value {
     action.map_or_else(|| Value::Name("(listing the actions)".to_owned()), |action| value_of(action))
 }
 
@@ -102,7 +104,7 @@ fn snapshot_of(state: Value, watched: Word) -> Snapshot {
     Snapshot { history, ..OneNode::holding(state) }
 }
 
-impl<M: DesignModel> Explain for DesignSystem<M> {
+impl Explain for DesignSystem {
     fn action(&self, state: &[Word], index: usize) -> Action {
         let action = self.action_values(state[0]).get(index).cloned();
         OneNode::choosing("", action.unwrap_or_else(|| Refusal::of_two_results().raise()))
@@ -133,7 +135,7 @@ impl<M: DesignModel> Explain for DesignSystem<M> {
 }
 
 /// Stored traces may have a large state in full.
-impl<M: DesignModel> FormerTraces for DesignSystem<M> {
+impl FormerTraces for DesignSystem {
     fn former_action(&self, _: &[Word], _: usize) -> Option<Action> {
         None
     }
@@ -143,13 +145,13 @@ impl<M: DesignModel> FormerTraces for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> StepEvidence for DesignSystem<M> {
+impl StepEvidence for DesignSystem {
     fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
         Some(self.step_finding(before, after, property)?.evidence)
     }
 }
 
-impl<M: DesignModel> CodeFailures for DesignSystem<M> {
+impl CodeFailures for DesignSystem {
     fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown> {
         let of_step = before.and_then(|before| self.step_finding(before, state, property));
         of_step.or_else(|| self.finding(state, property))?.breakdown
@@ -164,7 +166,7 @@ impl<M: DesignModel> CodeFailures for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> ModelNotes for DesignSystem<M> {
+impl ModelNotes for DesignSystem {
     fn omissions(&self, is_complete: bool) -> Vec<Caveat> {
         let mut caveats = Vec::new();
         if self.machine().has_start_outside_boundary {
@@ -173,7 +175,7 @@ impl<M: DesignModel> ModelNotes for DesignSystem<M> {
         if self.symmetry.as_ref().is_some_and(|test| !test.is_proof()) {
             caveats.push(Caveat::new(Kind::DeclaredSymmetry, ""));
         }
-        if self.machine().fingerprint.is_some() && is_complete {
+        if self.code().has_fingerprints() && is_complete {
             caveats.push(Caveat::new(Kind::Fingerprints, odds_in_words(self.states.len())));
         }
         let assumes_fairness = self.properties().iter().any(|card| card.kind.assumes_fairness());
@@ -193,18 +195,24 @@ impl<M: DesignModel> ModelNotes for DesignSystem<M> {
 }
 
 /// Runs the code of a step again, so that a report can show what it prints. A design has no labels of its own.
-struct Repeater<'a, M: DesignModel>(&'a DesignSystem<M>);
+struct Repeater<'a>(&'a DesignSystem);
 
-impl<M: DesignModel> Labeller for Repeater<'_, M> {
+impl Labeller for Repeater<'_> {
     fn repetition(&self, action: &Action, before: &[Word], _: &[Word]) -> Option<Box<dyn Fn() + '_>> {
         let Action::Choose { choice, .. } = action else { return None };
         let machine = self.0.machine();
         let stage = self.0.states.get(before[0]);
 
         // `next_state` consumes its action, and what `actions` prints belongs to no step.
-        let actions = machine.actions(stage.state()).ok()?;
-        let action = std::cell::Cell::new(actions.into_iter().find(|action| value_of(action) == *choice));
-        Some(Box::new(move || drop(action.take().and_then(|action| machine.after(stage.state(), action)))))
+        let mut actions = machine.actions(stage.state()).ok()?;
+        while actions.peek().is_some_and(|action| value_of(action) != *choice) {
+            actions.skip(1);
+        }
+
+        let unused = std::cell::Cell::new(Some(actions));
+        let repeat =
+            move |mut actions: Box<dyn Actions + '_>| machine.after(stage.state(), &mut *actions, Unchanged::Dropped);
+        Some(Box::new(move || drop(unused.take().and_then(&repeat))))
     }
 
     fn repeat_start(&self, _: &str) {}

@@ -1,18 +1,18 @@
 //! Which mistakes in a design would make its verdicts wrong? The mistakes of a symmetry have their own module.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::declaration::{DesignModel, Fair};
-use super::machine::Machine;
-use super::stage::Stage;
+use super::declaration::Fair;
+use super::machine::{Machine, Unchanged};
 use crate::cancel;
 use crate::foreign::presenter::text_of;
+use crate::foreign::stage::Stage;
 use crate::hash_maps::REPEATS_MAX;
 use crate::refusal::Refusal;
 use crate::running::quietly;
-use crate::store::long_hash_of;
 use crate::system::Level;
 
 /// The steps of so many states near the start are computed twice.
@@ -22,7 +22,7 @@ const REPEATED_STATES_MAX: usize = 64;
 ///
 /// # Errors
 /// With a state that has not.
-pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Result<(), String> {
+pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
     let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned());
     let mut done_count = 0;
 
@@ -46,14 +46,10 @@ pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Resul
 ///
 /// # Errors
 /// If they differ.
-pub(super) fn require_one_result<M: DesignModel>(
-    machine: &Machine<M>,
-    stage: &Stage<M::State>,
-    repeat_count: u64,
-) -> Result<(), Refusal> {
+pub(super) fn require_one_result(machine: &Machine, stage: &Stage, repeat_count: u64) -> Result<(), Refusal> {
     let hashes = || {
         let mut hashes = BTreeSet::new();
-        for_each_successor(machine, stage, |next| _ = hashes.insert(long_hash_of(&next)));
+        for_each_successor(machine, stage, |next| _ = hashes.insert(next.long_hash()));
         hashes
     };
     let first = hashes();
@@ -67,7 +63,7 @@ pub(super) fn require_one_result<M: DesignModel>(
 }
 
 /// The refusal of `code` that gives two results for a stage. `details` end its sentence.
-pub(super) fn two_results<S: std::fmt::Debug>(code: &str, stage: &Stage<S>, details: &str) -> Refusal {
+pub(super) fn two_results(code: &str, stage: &Stage, details: &str) -> Refusal {
     let reason = format!(
         "{code} gives two results for one state: it may depend only on its arguments, and not on the order of a hash \
          map. The state is {}{details}",
@@ -77,19 +73,24 @@ pub(super) fn two_results<S: std::fmt::Debug>(code: &str, stage: &Stage<S>, deta
 }
 
 /// Gives each successor to `take`. All of them together may not fit the memory.
-pub(super) fn for_each_successor<M: DesignModel>(
-    machine: &Machine<M>,
-    stage: &Stage<M::State>,
-    mut take: impl FnMut(Stage<M::State>),
-) {
-    quietly(|| machine.for_each_outcome(stage, |_| (), |outcome| outcome.next.into_iter().for_each(&mut take)));
+pub(super) fn for_each_successor(machine: &Machine, stage: &Stage, mut take: impl FnMut(Arc<Stage>)) {
+    quietly(|| {
+        machine.for_each_outcome(
+            stage,
+            Unchanged::Dropped,
+            |_| (),
+            |outcome| outcome.next.into_iter().for_each(&mut take),
+        )
+    });
 }
 
 /// The lexicographically smallest action that does not always lead to the same stage.
-fn varying_action<M: DesignModel>(machine: &Machine<M>, stage: &Stage<M::State>) -> Option<String> {
+fn varying_action(machine: &Machine, stage: &Stage) -> Option<String> {
     let steps = || {
         let outcomes = quietly(|| machine.outcomes(stage, |action| action.map(|action| text_of(action))));
-        BTreeSet::from_iter(outcomes.into_iter().filter_map(|it| Some((it.about?, long_hash_of(&it.next)))))
+        BTreeSet::from_iter(
+            outcomes.into_iter().filter_map(|it| Some((it.about?, it.next.map(|next| next.long_hash())))),
+        )
     };
     let first = steps();
     (0..REPEATS_MAX).filter_map(|_| Some(steps().symmetric_difference(&first).next()?.0.clone())).min()

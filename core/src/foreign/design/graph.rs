@@ -15,19 +15,21 @@ use std::sync::atomic::{AtomicU16, Ordering};
 
 use parking_lot::Mutex;
 
-use super::declaration::DesignModel;
-use super::machine::{Derived, Machine, Outcome};
+use super::actions::Actions;
+use super::derived::Derived;
+use super::machine::{Machine, Outcome};
 use super::recent::RecentSuccessors;
-use super::stage::Stage;
 use super::step_log::StepLog;
-use crate::foreign::states::{Candidates, INITIAL, Keep, Origin, States};
+use crate::foreign::fingerprint::Encoder;
+use crate::foreign::stage::Stage;
+use crate::foreign::states::{Candidates, Derivation, INITIAL, Keep, Key, NewStage, Origin, States};
 use crate::memory::guard::GrowthGuard;
 use crate::store::{Chunks, Interner};
 use crate::system::{BATCH_STATES, Batch, PropertySet, RecordedSteps, Word};
 use crate::{cancel, parallel};
 
-/// So many successors are numbered together. Their lookups overlap, and they all stay in the processor's cache.
-pub(super) const CANDIDATES_MIN: usize = 32;
+/// So many successors are numbered together, with one lock.
+const CANDIDATES_MIN: usize = 32;
 /// The limit on memory is polled after so many new states.
 const STATES_PER_POLL: usize = 32;
 /// The engine divides a level into thousands of states. A thread that gets none of them can take so many of a batch.
@@ -35,49 +37,46 @@ const SHARE_STATES: usize = 32;
 /// While so many parents are expanded, as many of the next ones are on their way to the processor's cache.
 const PREFETCHED_STATES: usize = 8;
 
-/// A state that has just got its number.
-pub(super) type NewStage<M> = (Word, Arc<Stage<<M as stateright::Model>::State>>);
-
 /// The states of a model that are known so far, and what the search has learned about them.
-pub(super) struct Graph<M: DesignModel> {
-    states: States<Machine<M>>,
+pub(super) struct Graph {
+    pub(super) machine: Arc<Machine>,
+    states: States,
     /// By state: one more than the number of its findings in `finding_sets`, or 0 if they are not known.
     findings: Chunks<AtomicU16>,
     finding_sets: Interner<PropertySet>,
     pub(super) log: StepLog,
-    /// So many candidates are enough to number them.
-    candidates_min: usize,
     /// By thread. It is `None` while that thread uses it.
-    workspaces: Chunks<Mutex<Option<Box<Workspace<M>>>>>,
+    workspaces: Chunks<Mutex<Option<Box<Workspace>>>>,
 }
 
-impl<M: DesignModel> Deref for Graph<M> {
-    type Target = States<Machine<M>>;
+impl Deref for Graph {
+    type Target = States;
 
     fn deref(&self) -> &Self::Target {
         &self.states
     }
 }
 
-impl<M: DesignModel> Graph<M> {
-    pub(super) fn new(machine: Machine<M>, candidates_min: usize) -> Self {
+impl Graph {
+    pub(super) fn new(machine: Machine) -> Self {
         let finding_sets = Interner::default();
         finding_sets.intern(PropertySet::EMPTY);
+        let machine = Arc::new(machine);
         Self {
-            states: States::new(machine),
+            states: States::new(machine.clone()),
+            machine,
             findings: Chunks::default(),
             finding_sets,
             log: StepLog::default(),
-            candidates_min,
             workspaces: Chunks::default(),
         }
     }
 
     /// The numbers of the initial states.
     pub(super) fn initial(&self) -> Vec<Word> {
-        let stages = (0..).zip(&self.derivation.initial);
-        let stages = stages.map(|(ix, stage)| (Derived::Step(ix).encode(), stage.clone()));
-        self.number_all(INITIAL, stages, Keep::Always).numbers
+        let stages = (0..).zip(&self.machine.initial);
+        let stages = stages.map(|(ix, stage)| (Derived::Step(ix).encode(), Arc::clone(stage)));
+        self.number_all(INITIAL, stages.collect(), Keep::Always).numbers
     }
 
     /// Keeps the properties that find something in a state. A model with very many different results evaluates some again.
@@ -99,13 +98,13 @@ impl<M: DesignModel> Graph<M> {
     pub(super) fn expand_batch<T: Send>(
         &self,
         batch: &mut Batch,
-        expand: impl Fn(Range<usize>, &mut Expansion<'_, M>) -> T + Sync,
+        expand: impl Fn(Range<usize>, &mut Expansion<'_>) -> T + Sync,
     ) -> Vec<T> {
         let parents = &batch.words[0][..batch.state_count];
         let share_states = if parallel::thread_count() == 1 { parents.len().max(1) } else { SHARE_STATES };
         let shares = parallel::map((0..parents.len()).step_by(share_states), |start| {
             let slot = self.workspaces.cell(parallel::thread_ix());
-            let mut workspace = slot.lock().take().unwrap_or_else(Workspace::new);
+            let mut workspace = slot.lock().take().unwrap_or_default();
 
             let mut expansion = Expansion::new(self, parents, &mut workspace);
             let result = expand(start..parents.len().min(start + share_states), &mut expansion);
@@ -134,24 +133,18 @@ impl<M: DesignModel> Graph<M> {
     }
 }
 
-impl<M: DesignModel> RecordedSteps for Graph<M> {
+impl RecordedSteps for Graph {
     fn distances(&self, targets: &[Box<[Word]>]) -> Option<Vec<u32>> {
         self.log.distances(targets.iter().map(|target| target[0]), self.len())
     }
 }
 
 /// What a thread keeps from one batch to the next.
-struct Workspace<M: DesignModel> {
-    candidates: Candidates<Stage<M::State>>,
-    recent: RecentSuccessors<Stage<M::State>>,
+#[derive(Default)]
+struct Workspace {
+    encoder: Encoder,
+    recent: RecentSuccessors,
     growth: Growth,
-}
-
-impl<M: DesignModel> Workspace<M> {
-    fn new() -> Box<Self> {
-        let growth = Growth::default();
-        Box::new(Self { candidates: Candidates::default(), recent: RecentSuccessors::default(), growth })
-    }
 }
 
 /// Watches the memory that the new states of one thread take.
@@ -173,30 +166,34 @@ impl Growth {
 }
 
 /// The work of one thread on some states of a batch.
-pub(super) struct Expansion<'a, M: DesignModel> {
-    graph: &'a Graph<M>,
+pub(super) struct Expansion<'a> {
+    graph: &'a Graph,
     /// The numbers of the states of the batch.
     pub(super) parents: &'a [Word],
-    pub(super) candidates: &'a mut Candidates<Stage<M::State>>,
-    pub(super) recent: &'a mut RecentSuccessors<Stage<M::State>>,
+    actions: Box<dyn Actions + 'a>,
+    pub(super) candidates: Candidates<'a>,
+    encoder: &'a mut Encoder,
+    pub(super) recent: &'a mut RecentSuccessors,
     growth: &'a mut Growth,
     /// The parents whose successors are all among the candidates.
     expanded: Vec<Word>,
     /// The index of a parent, and the number of its successor.
     steps: Vec<(u8, Word)>,
-    /// By candidate: the index of its parent.
+    /// By candidate, including those that wait in `actions`: the index of its parent.
     sources: Vec<u8>,
     cut_count: u64,
     /// By parent: whether it has a step that changes the state, even one that is cut.
     has_step: [bool; BATCH_STATES],
 }
 
-impl<'a, M: DesignModel> Expansion<'a, M> {
-    fn new(graph: &'a Graph<M>, parents: &'a [Word], workspace: &'a mut Workspace<M>) -> Self {
+impl<'a> Expansion<'a> {
+    fn new(graph: &'a Graph, parents: &'a [Word], workspace: &'a mut Workspace) -> Self {
         Self {
             graph,
             parents,
-            candidates: &mut workspace.candidates,
+            actions: graph.machine.code.actions(),
+            candidates: Candidates::new(graph),
+            encoder: &mut workspace.encoder,
             recent: &mut workspace.recent,
             growth: &mut workspace.growth,
             expanded: Vec::with_capacity(CANDIDATES_MIN),
@@ -210,14 +207,13 @@ impl<'a, M: DesignModel> Expansion<'a, M> {
     /// Drops the states that the workspace still has. Returns the steps, and how many others were cut.
     fn end(self) -> (Vec<(u8, Word)>, u64) {
         debug_assert!(self.sources.is_empty(), "the last candidates are numbered");
-        self.candidates.new.clear();
         self.recent.drop_states();
         (self.steps, self.cut_count)
     }
 
     /// The stage of a parent. Parents should be asked for in their order.
     #[inline]
-    pub(super) fn parent(&self, state_ix: usize) -> Arc<Stage<M::State>> {
+    pub(super) fn parent(&self, state_ix: usize) -> Arc<Stage> {
         // They have waited for a whole level, so none is in the processor's cache.
         if state_ix.is_multiple_of(PREFETCHED_STATES) {
             let later = self.parents.get(state_ix + PREFETCHED_STATES..).unwrap_or_default();
@@ -226,13 +222,33 @@ impl<'a, M: DesignModel> Expansion<'a, M> {
         self.graph.get(self.parents[state_ix])
     }
 
-    /// Takes an outcome of a parent. One that changes nothing is recognised by its number, and is no step.
-    #[inline(always)]
-    pub(super) fn offer<T>(&mut self, state_ix: usize, outcome: Outcome<M::State, T>) {
-        let Some(next) = outcome.next else { return self.cut(state_ix) };
+    /// Makes the successors of a parent candidates, if they are within the boundary. Returns its other outcomes.
+    ///
+    /// A successor that equals its parent is recognised by its number, and is no step.
+    pub(super) fn offer_successors(&mut self, state_ix: usize, stage: &Stage) -> Vec<Outcome<()>> {
+        let from = self.parents[state_ix];
+        let others = self.graph.machine.offer_successors(stage, from, &mut *self.actions, &mut self.candidates);
+        self.sources.resize(self.candidates.numbers.len() + self.actions.waiting_count(), state_ix as u8);
+        others
+    }
+
+    /// Takes any outcome of a parent. Returns the index of its candidate, unless it is cut.
+    pub(super) fn offer<T>(&mut self, state_ix: usize, outcome: Outcome<T>) -> Option<usize> {
+        let Some(next) = outcome.next else {
+            self.cut(state_ix);
+            return None;
+        };
+
+        self.actions.flush(&mut self.candidates);
         let origin = Origin { from: self.parents[state_ix], step: Derived::Step(outcome.action_ix).encode() };
-        self.candidates.push(origin, next);
+        let key = self.key(&next);
+        self.candidates.push(origin, key, next);
         self.sources.push(state_ix as u8);
+        Some(self.sources.len() - 1)
+    }
+
+    pub(super) fn key(&mut self, stage: &Stage) -> Key {
+        self.graph.machine.key(stage, self.encoder)
     }
 
     /// Adds a step that leaves the boundary.
@@ -256,12 +272,13 @@ impl<'a, M: DesignModel> Expansion<'a, M> {
     #[inline]
     pub(super) fn finish(&mut self, state_ix: usize) -> bool {
         self.expanded.push(self.parents[state_ix]);
-        self.sources.len().max(self.expanded.len()) >= self.graph.candidates_min
+        self.sources.len().max(self.expanded.len()) >= CANDIDATES_MIN
     }
 
-    /// Numbers the candidates, and drops their parents.
-    pub(super) fn number(&mut self) {
+    /// Numbers the candidates, shows them to `look`, and drops their parents.
+    pub(super) fn number(&mut self, look: impl FnOnce(&Candidates<'_>)) {
         cancel::point();
+        self.actions.flush(&mut self.candidates);
         self.number_candidates();
         for (&state_ix, &to) in self.sources.iter().zip(&self.candidates.numbers) {
             if to != self.parents[usize::from(state_ix)] {
@@ -273,14 +290,27 @@ impl<'a, M: DesignModel> Expansion<'a, M> {
 
         self.graph.release(&self.expanded);
         self.expanded.clear();
+        look(&self.candidates);
+        self.candidates.clear();
     }
 
-    /// Numbers the candidates, without adding any step.
-    #[inline]
-    pub(super) fn number_candidates(&mut self) {
-        self.graph.number(self.candidates, Keep::UntilExpanded);
-        if Machine::<M>::MAY_HAVE_LARGE_STATES {
-            self.growth.add(self.candidates.new.len());
+    /// Numbers a single stage, and shows it to `look` if it is new. There must be no candidates. It adds no step.
+    pub(super) fn number_alone(&mut self, origin: Origin, stage: Arc<Stage>, look: impl FnOnce(&[NewStage])) -> Word {
+        debug_assert!(self.sources.is_empty(), "there are no candidates");
+        let key = self.key(&stage);
+        self.candidates.push(origin, key, stage);
+        self.number_candidates();
+
+        let number = self.candidates.numbers[0];
+        if !self.candidates.new.is_empty() {
+            look(&self.candidates.new);
         }
+        self.candidates.clear();
+        number
+    }
+
+    fn number_candidates(&mut self) {
+        self.candidates.number(Keep::UntilExpanded);
+        self.growth.add(self.candidates.new.len());
     }
 }

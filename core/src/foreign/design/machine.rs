@@ -3,76 +3,31 @@
 //! That code may panic. If `next_state` does so for the action `Withdraw`, that action leads to a *failed* stage. The stage
 //! has no further steps, and violates the built-in property. So a panic gets a shortest run like any other violation.
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use stateright::Model;
+use rustc_hash::FxHasher;
 
-use super::declaration::{DeclaredFairness, DesignModel, Representative};
+use super::actions::{ACTIONS_PER_POLL, Action, Actions, Pause, USUAL_ACTIONS};
+use super::code::Code;
+use super::declaration::{DeclaredFairness, Representative};
+use super::derived::Derived;
 use super::properties::Safety;
-use super::stage::Stage;
-use crate::foreign::fingerprint::{Encode, Encoder};
-use crate::foreign::states::Derivation;
+use crate::foreign::fingerprint::Encoder;
+use crate::foreign::stage::{Exception, Failure, Stage, State};
+use crate::foreign::states::{Candidates, Derivation, Key};
 use crate::memory::guard::GrowthGuard;
 use crate::refusal::Breakdown;
 use crate::running::{Handler, Running, attempt, enter};
-use crate::store::long_hash_of;
-use crate::system::Level;
-
-/// Most states have no more actions than this.
-pub(super) const USUAL_ACTIONS: usize = 16;
-/// The limit on memory is polled after so many actions of one state, because callers may keep all successors.
-const ACTIONS_PER_POLL: u32 = 8;
-/// A state without heap memory needs no such polls up to this size.
-const SMALL_STATE_BYTES: usize = 1 << 10;
-
-/// How a stage was computed from another one. It is the step of an [origin](crate::foreign::states::Origin).
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Derived {
-    /// By the action with this index. Without another stage, it is the initial state with this index.
-    Step(u32),
-    RepresentativeOfStep(u32),
-    Representative,
-}
-
-impl Derived {
-    /// The variant is in the lowest two bits. Checkpoints have these numbers.
-    pub(super) fn encode(self) -> u32 {
-        match self {
-            Self::Step(ix) => ix << 2,
-            Self::RepresentativeOfStep(ix) => ix << 2 | 1,
-            Self::Representative => 2,
-        }
-    }
-
-    /// Whether the stage with this origin is a result of the symmetry.
-    pub(super) fn is_representative(step: u32) -> bool {
-        !matches!(Self::decode(step), Self::Step(_))
-    }
-
-    fn decode(step: u32) -> Self {
-        match step & 3 {
-            0 => Self::Step(step >> 2),
-            1 => Self::RepresentativeOfStep(step >> 2),
-            _ => Self::Representative,
-        }
-    }
-}
+use crate::store::long_hash_from;
+use crate::system::{Level, Word};
 
 /// The result of an enabled action.
-pub(super) struct Outcome<S, T> {
+pub(super) struct Outcome<T> {
     pub(super) action_ix: u32,
     /// What the caller has noted of the action, which `next_state` consumes.
     pub(super) about: T,
     /// `None` if it leaves the boundary, and violates nothing there.
-    pub(super) next: Option<Stage<S>>,
-}
-
-/// The action for which the model's code runs now.
-struct Call<T> {
-    action_ix: u32,
-    about: T,
-    method: &'static str,
+    pub(super) next: Option<Arc<Stage>>,
 }
 
 /// Whether an action that leaves the state as it is has an outcome.
@@ -84,55 +39,47 @@ pub(super) enum Unchanged {
 }
 
 /// The code of a design, without its properties.
-pub(super) struct Machine<M: Model> {
-    pub(super) model: Arc<M>,
+pub(super) struct Machine {
+    pub(super) code: Box<dyn Code>,
     /// The different initial stages, in an order that is the same in every process. Those within the boundary come first.
-    pub(super) initial: Vec<Stage<M::State>>,
+    pub(super) initial: Vec<Arc<Stage>>,
     pub(super) has_start_outside_boundary: bool,
-    safety: Safety<M>,
-    representative: Option<Representative<M>>,
-    pub(super) fingerprint: Option<Encode<M::State>>,
-    pub(super) fairness: DeclaredFairness<M>,
+    safety: Safety,
+    representative: Option<Representative>,
+    pub(super) fairness: DeclaredFairness,
     /// The [key](crate::running::key) of the protocol's name.
     key: u16,
 }
 
-impl<M: DesignModel> Machine<M> {
-    pub(super) const MAY_HAVE_LARGE_STATES: bool =
-        std::mem::needs_drop::<M::State>() || size_of::<M::State>() > SMALL_STATE_BYTES;
-
+impl Machine {
     /// # Panics
     /// If the model's code does so for the initial states.
     pub(super) fn new(
-        model: M,
-        safety: Safety<M>,
-        representative: Option<Representative<M>>,
-        fingerprint: Option<Encode<M::State>>,
-        fairness: DeclaredFairness<M>,
+        code: Box<dyn Code>,
+        safety: Safety,
+        representative: Option<Representative>,
+        fairness: DeclaredFairness,
         key: u16,
     ) -> Self {
-        let mut states = model.init_states();
-        states.sort_by_cached_key(long_hash_of);
-        states.dedup();
+        let mut stages = code.init_states();
+        stages.sort_by_cached_key(|stage| hash_of_state(stage.state()));
+        stages.dedup();
 
-        let (inside, outside): (Vec<_>, Vec<_>) = states.into_iter().partition(|state| model.within_boundary(state));
+        let (mut initial, outside): (Vec<_>, Vec<_>) =
+            stages.into_iter().partition(|stage| code.within_boundary(stage.state()));
         let has_start_outside_boundary = !outside.is_empty();
-        let violating = outside.into_iter().filter(|state| safety.is_violated(&model, None, state));
-        let initial = inside.into_iter().map(Stage::At).chain(violating.map(Stage::Outside)).collect();
-        let model = Arc::new(model);
-        Self { model, initial, has_start_outside_boundary, safety, representative, fingerprint, fairness, key }
+        initial.extend(outside.iter().filter_map(|stage| safety.outside(&*code, None, stage.state())));
+        Self { code, initial, has_start_outside_boundary, safety, representative, fairness, key }
     }
 
     /// The code of a model that declares nothing else. The initial stages are in the model's own order.
-    pub(super) fn as_in_stateright(model: Arc<M>, fingerprint: Option<Encode<M::State>>) -> Self {
-        let inside = model.init_states().into_iter().filter(|state| model.within_boundary(state));
+    pub(super) fn as_in_stateright(code: Box<dyn Code>) -> Self {
         Self {
-            initial: inside.map(Stage::At).collect(),
-            model,
+            initial: code.init_states().into_iter().filter(|stage| code.within_boundary(stage.state())).collect(),
+            code,
             has_start_outside_boundary: false,
             safety: Safety::of(&[]),
             representative: None,
-            fingerprint,
             fairness: DeclaredFairness::OfEachAction(Level::Progress),
             key: 0,
         }
@@ -144,185 +91,203 @@ impl<M: DesignModel> Machine<M> {
     }
 
     /// The outcomes of the actions that change the state, in the model's order.
-    pub(super) fn outcomes<T>(
-        &self,
-        stage: &Stage<M::State>,
-        note: impl Fn(Option<&M::Action>) -> T,
-    ) -> Vec<Outcome<M::State, T>> {
-        let mut outcomes = Vec::new();
-        self.for_each_outcome(stage, note, |outcome| outcomes.push(outcome));
+    pub(super) fn outcomes<T>(&self, stage: &Stage, note: impl Fn(Option<&dyn Action>) -> T) -> Vec<Outcome<T>> {
+        let mut outcomes = Vec::with_capacity(USUAL_ACTIONS);
+        self.for_each_outcome(stage, Unchanged::Dropped, note, |outcome| outcomes.push(outcome));
         outcomes
     }
 
-    /// Gives each of the [outcomes](Self::outcomes) to `take`.
+    /// Gives the outcome of each action to `take`.
     ///
     /// If `actions` itself panics, or the stage is outside the boundary, there is one outcome, for which `note` gets no
     /// action.
-    #[inline]
     pub(super) fn for_each_outcome<T>(
         &self,
-        stage: &Stage<M::State>,
-        note: impl Fn(Option<&M::Action>) -> T,
-        take: impl FnMut(Outcome<M::State, T>),
-    ) {
-        self.for_each_action(stage, &mut Vec::with_capacity(USUAL_ACTIONS), Unchanged::Dropped, note, take);
-    }
-
-    /// The same with a buffer for the actions, which is empty before and after.
-    #[inline]
-    pub(super) fn for_each_action<T>(
-        &self,
-        stage: &Stage<M::State>,
-        actions: &mut Vec<M::Action>,
+        stage: &Stage,
         unchanged: Unchanged,
-        note: impl Fn(Option<&M::Action>) -> T,
-        mut take: impl FnMut(Outcome<M::State, T>),
+        note: impl Fn(Option<&dyn Action>) -> T,
+        mut take: impl FnMut(Outcome<T>),
     ) {
-        let state = match stage {
-            Stage::At(state) => state,
-            Stage::Failed(_) => return,
-            Stage::Outside(_) => return take(Outcome { action_ix: 0, about: note(None), next: None }),
+        let state = match stage.exception() {
+            None => stage.state(),
+            Some(Exception::Failed(_)) => return,
+            Some(Exception::Outside) => return take(Outcome { action_ix: 0, about: note(None), next: None }),
         };
+
         let running = self.enter(Handler::Action);
-
-        if let Err(breakdown) = attempt(|| self.model.actions(state, actions)) {
-            actions.clear();
-            let next = Some(Stage::failed(state, "actions", breakdown));
-            return take(Outcome { action_ix: 0, about: note(None), next });
-        }
-
-        // One attempt covers all actions, so that no state has to be copied out of its result.
-        let mut rest = (0..).zip(actions.drain(..));
-        let mut call = None;
-        let mut guard = GrowthGuard::default();
-        while let Err(breakdown) = attempt(|| {
-            for (action_ix, action) in &mut rest {
-                if Self::MAY_HAVE_LARGE_STATES && action_ix % ACTIONS_PER_POLL == ACTIONS_PER_POLL - 1 {
-                    // The model is not to blame for the memory of the successors that the caller keeps.
-                    running.renew();
-                    guard.poll();
-                }
-
-                let current = call.insert(Call { action_ix, about: note(Some(&action)), method: "next_state" });
-                let next = self.step(state, action, unchanged, &mut current.method);
-                if let (Some(Call { about, .. }), Some(next)) = (call.take(), next) {
-                    take(Outcome { action_ix, about, next });
-                }
+        let mut actions = match self.actions(state) {
+            Ok(actions) => actions,
+            Err(breakdown) => {
+                let next = Some(Stage::failed(state, "actions", breakdown));
+                return take(Outcome { action_ix: 0, about: note(None), next });
             }
-        }) {
-            // Between two calls only `note` and `take` run, whose failures are no steps.
-            let Some(Call { action_ix, about, method }) = call.take() else { breakdown.raise() };
-            take(Outcome { action_ix, about, next: Some(Stage::failed(state, method, breakdown)) });
+        };
+
+        let mut guard = GrowthGuard::default();
+        for action_ix in 0.. {
+            let Some(action) = actions.peek() else { break };
+            if action_ix % ACTIONS_PER_POLL == ACTIONS_PER_POLL - 1 {
+                poll_limits(&running, &mut guard);
+            }
+
+            let about = note(Some(action));
+            if let Some(next) = self.after(state, &mut *actions, unchanged) {
+                take(Outcome { action_ix, about, next });
+            }
         }
     }
 
-    pub(super) fn actions(&self, state: &M::State) -> Result<Vec<M::Action>, Breakdown> {
-        let mut actions = Vec::with_capacity(USUAL_ACTIONS);
-        attempt(|| self.model.actions(state, &mut actions))?;
+    /// Makes the successors of the stage with the number `from` candidates, if they are within the boundary. Returns the
+    /// other outcomes. `actions` has the successors that still wait.
+    pub(super) fn offer_successors(
+        &self,
+        stage: &Stage,
+        from: Word,
+        actions: &mut dyn Actions,
+        candidates: &mut Candidates<'_>,
+    ) -> Vec<Outcome<()>> {
+        if stage.exception().is_some() {
+            return self.outcomes(stage, |_| ());
+        }
+
+        let state = stage.state();
+        let running = self.enter(Handler::Action);
+        if let Err(breakdown) = attempt(|| actions.list(state)) {
+            return vec![Outcome { action_ix: 0, about: (), next: Some(Stage::failed(state, "actions", breakdown)) }];
+        }
+
+        let mut others = Vec::new();
+        let mut guard = GrowthGuard::default();
+        loop {
+            let next = match attempt(|| actions.offer(state, from, candidates)) {
+                Ok(Pause::Done) => return others,
+                Ok(Pause::Poll) => {
+                    poll_limits(&running, &mut guard);
+                    continue;
+                }
+                Ok(Pause::Outside(next)) => self.safety.outside(&*self.code, Some(state), next.state()),
+                // A panic of `Hash` or `==` is no step.
+                Err(breakdown) => match actions.failed_method() {
+                    Some(method) => Some(Stage::failed(state, method, breakdown)),
+                    None => breakdown.raise(),
+                },
+            };
+
+            // Such a stage has a whole state.
+            if next.is_some() {
+                poll_limits(&running, &mut guard);
+            }
+            others.push(Outcome { action_ix: actions.taken_count() - 1, about: (), next });
+        }
+    }
+
+    pub(super) fn actions(&self, state: &dyn State) -> Result<Box<dyn Actions + '_>, Breakdown> {
+        let mut actions = self.code.actions();
+        attempt(|| actions.list(state))?;
         Ok(actions)
     }
 
-    /// The [next stage](Outcome::next) after an action, or `None` if the action is not enabled or changes nothing.
-    #[inline]
-    pub(super) fn after(&self, state: &M::State, action: M::Action) -> Option<Option<Stage<M::State>>> {
-        let mut method = "next_state";
-        let result = attempt(|| self.step(state, action, Unchanged::Dropped, &mut method));
-        result.unwrap_or_else(|breakdown| Some(Some(Stage::failed(state, method, breakdown))))
-    }
-
-    /// The same if the model does not panic. `method` follows the calls of the model.
-    #[inline(always)]
-    fn step(
+    /// Takes the next action. Returns its [next stage](Outcome::next), or `None` if it has no outcome.
+    pub(super) fn after(
         &self,
-        state: &M::State,
-        action: M::Action,
+        state: &dyn State,
+        actions: &mut dyn Actions,
         unchanged: Unchanged,
-        method: &mut &'static str,
-    ) -> Option<Option<Stage<M::State>>> {
-        let next = self.model.next_state(state, action)?;
-        if unchanged == Unchanged::Dropped && self.is_same(state, &next) {
-            return None;
-        }
+    ) -> Option<Option<Arc<Stage>>> {
+        let mut method = "next_state";
+        let step = || {
+            let next = actions.take(state)?;
+            if unchanged == Unchanged::Dropped && self.is_same(state, next.state()) {
+                return None;
+            }
 
-        *method = "within_boundary";
-        if self.model.within_boundary(&next) {
-            return Some(Some(Stage::At(next)));
-        }
-        Some(self.safety.is_violated(&self.model, Some(state), &next).then_some(Stage::Outside(next)))
+            method = "within_boundary";
+            if self.code.within_boundary(next.state()) {
+                return Some(Some(next));
+            }
+            Some(self.safety.outside(&*self.code, Some(state), next.state()))
+        };
+        attempt(step).unwrap_or_else(|breakdown| Some(Some(Stage::failed(state, method, breakdown))))
     }
 
     /// Whether two states get one number. A fingerprint also has the fields that a handwritten `==` ignores.
-    #[inline]
-    fn is_same(&self, one: &M::State, other: &M::State) -> bool {
-        let fingerprint = |state| self.fingerprint.map(|encode| Encoder::default().fingerprint(state, encode));
-        one == other && fingerprint(one) == fingerprint(other)
+    fn is_same(&self, one: &dyn State, other: &dyn State) -> bool {
+        let fingerprint = |state| self.code.fingerprint(state, &mut Encoder::default());
+        one.equals(other) && fingerprint(one) == fingerprint(other)
     }
 
     /// Whether the model accepts a state, without panicking.
-    pub(super) fn is_within_boundary(&self, state: &M::State) -> bool {
-        attempt(|| self.model.within_boundary(state)).unwrap_or(false)
+    pub(super) fn is_within_boundary(&self, state: &dyn State) -> bool {
+        attempt(|| self.code.within_boundary(state)).unwrap_or(false)
     }
 
     /// The representative of a stage, by the declared symmetry.
     ///
     /// That of a failed stage has no message, because a message may name a member.
-    pub(super) fn representative(&self, stage: &Stage<M::State>) -> Result<Stage<M::State>, Breakdown> {
-        let Some(representative) = &self.representative else { return Ok(stage.clone()) };
-        let state = attempt(|| representative(&self.model, stage.state()))?;
+    pub(super) fn representative(&self, stage: &Arc<Stage>) -> Result<Arc<Stage>, Breakdown> {
+        let Some(representative) = &self.representative else { return Ok(Arc::clone(stage)) };
+        let ordinary = attempt(|| representative(&*self.code, stage.state()))?;
 
-        Ok(match stage {
-            Stage::At(_) => Stage::At(state),
-            Stage::Outside(_) => Stage::Outside(state),
-            Stage::Failed(failure) => Stage::failed(&state, failure.method, Breakdown::Panic(String::new())),
+        Ok(match stage.exception() {
+            None => ordinary,
+            Some(Exception::Outside) => ordinary.state().to_stage(Some(Exception::Outside)),
+            Some(Exception::Failed(Failure { method, .. })) => {
+                Stage::failed(ordinary.state(), method, Breakdown::Panic(String::new()))
+            }
         })
     }
 
     /// The stage after the action with this index, without computing the others.
-    fn nth_after(&self, stage: &Stage<M::State>, action_ix: u32) -> Option<Stage<M::State>> {
-        let state = stage.state();
-        let action = self.actions(state).ok()?.into_iter().nth(action_ix as usize)?;
-        self.after(state, action)?
+    fn nth_after(&self, stage: &Stage, action_ix: u32) -> Option<Arc<Stage>> {
+        let mut actions = self.actions(stage.state()).ok()?;
+        actions.skip(action_ix as usize);
+        self.after(stage.state(), &mut *actions, Unchanged::Dropped)?
     }
 
     /// What `then` makes of a successor, if that `fits`. The action with this index is tried first.
     fn fitting_successor(
         &self,
-        before: &Stage<M::State>,
+        before: &Stage,
         action_ix: u32,
-        then: impl Fn(Stage<M::State>) -> Option<Stage<M::State>>,
-        fits: impl Fn(&Stage<M::State>) -> bool,
-    ) -> Option<Stage<M::State>> {
-        let in_any_order = || self.outcomes(before, |_| ()).into_iter().filter_map(|it| then(it.next?)).find(&fits);
-        self.nth_after(before, action_ix).and_then(&then).filter(&fits).or_else(in_any_order)
+        then: impl Fn(Arc<Stage>) -> Arc<Stage>,
+        fits: &dyn Fn(&Stage) -> bool,
+    ) -> Option<Arc<Stage>> {
+        let fitting = |next: Option<Arc<Stage>>| next.map(&then).filter(|stage| fits(stage));
+        let in_any_order = || self.outcomes(before, |_| ()).into_iter().find_map(|outcome| fitting(outcome.next));
+        fitting(self.nth_after(before, action_ix)).or_else(in_any_order)
     }
 }
 
-impl<M: DesignModel> Derivation for Machine<M> {
-    type State = Stage<M::State>;
+/// The model is not to blame for the memory of the successors that are kept.
+fn poll_limits(running: &Running, guard: &mut GrowthGuard) {
+    running.renew();
+    guard.poll();
+}
 
-    /// The other stages are rare, and are compared with `==`.
-    #[inline]
-    fn encode(&self, stage: &Self::State, encoder: &mut Encoder) -> Option<Range<usize>> {
-        let Stage::At(state) = stage else { return None };
-        Some(encoder.append(state, self.fingerprint?))
+fn hash_of_state(state: &dyn State) -> u64 {
+    let mut hasher = FxHasher::default();
+    state.hash_into(&mut hasher);
+    long_hash_from(&hasher)
+}
+
+impl Derivation for Machine {
+    /// Exceptions are rare, and are compared with `==`.
+    fn key(&self, stage: &Stage, encoder: &mut Encoder) -> Key {
+        let fingerprint = stage.exception().is_none().then(|| self.code.fingerprint(stage.state(), encoder));
+        fingerprint.flatten().map_or_else(|| Key::of_hash(stage.long_hash()), Key::of_fingerprint)
     }
 
-    fn derive(
-        &self,
-        before: Option<&Self::State>,
-        step: u32,
-        fits: &dyn Fn(&Self::State) -> bool,
-    ) -> Option<Self::State> {
+    fn derive(&self, before: Option<&Arc<Stage>>, step: u32, fits: &dyn Fn(&Stage) -> bool) -> Option<Arc<Stage>> {
         let Some(before) = before else {
             let Derived::Step(ix) = Derived::decode(step) else { return None };
             return self.initial.get(ix as usize).into_iter().chain(&self.initial).find(|stage| fits(stage)).cloned();
         };
 
-        let represented = |stage: Self::State| Some(self.representative(&stage).unwrap_or(stage));
+        let represented = |stage: Arc<Stage>| self.representative(&stage).unwrap_or(stage);
         match Derived::decode(step) {
-            Derived::Step(ix) => self.fitting_successor(before, ix, Some, fits),
+            Derived::Step(ix) => self.fitting_successor(before, ix, |stage| stage, fits),
             Derived::RepresentativeOfStep(ix) => self.fitting_successor(before, ix, represented, fits),
-            Derived::Representative => self.representative(before).ok().filter(fits),
+            Derived::Representative => self.representative(before).ok().filter(|stage| fits(stage)),
         }
     }
 }

@@ -18,8 +18,9 @@
 //! | `declaration` | what the author says: properties, symmetry and fairness |
 //! | `truth` | what a condition may return |
 //! | `properties` | the properties of one system, and their findings |
-//! | `stage` | a state, a step that has failed, or a violation outside the boundary |
-//! | `machine` | calls of the model's own code, which may panic |
+//! | `code`, `actions` | the calls of the model's own code. Only they and the declaration know its types |
+//! | `machine` | the outcomes of those calls, which may panic |
+//! | `derived` | the origin of a state, as a number |
 //! | `graph`, `step_log` | how a search expands the states of any plain model; the steps that it has taken |
 //! | `space` | that graph by the rules of stateright, for `.quorate()` |
 //! | `expansion`, `recent` | that graph by the rules of a design; the successors whose representatives a thread knows |
@@ -29,8 +30,11 @@
 //! | `symmetry`, `flaws` | the test of the declared symmetry; the tests of determinism and of the fairness |
 //! | `entry` | the line in a catalogue |
 
+mod actions;
 mod census;
+mod code;
 mod declaration;
+mod derived;
 mod entry;
 mod expansion;
 mod explain;
@@ -41,13 +45,13 @@ mod properties;
 mod recent;
 mod report_cache;
 mod space;
-mod stage;
 mod step_log;
 mod symmetry;
 mod system;
 mod truth;
 
-pub use self::declaration::{Design, DesignModel, Fair};
+pub use self::code::DesignModel;
+pub use self::declaration::{Design, Fair};
 pub use self::entry::DesignEntry;
 pub(super) use self::space::PlainSpace;
 pub use self::truth::Truth;

@@ -6,55 +6,53 @@
 //!
 //! Every other property has its claims in the runs that watch member 0, and none in the others.
 
-use std::fmt::Debug;
 use std::sync::Arc;
 
-use stateright::Model;
-
-use super::stage::{Stage, is_final};
+use super::code::{Code, is_final};
 use crate::cluster::handlers_behave;
 use crate::foreign::cards::cards;
 use crate::foreign::presenter::short_text_of;
+use crate::foreign::stage::{Exception, Stage, State};
 use crate::refusal::Breakdown;
 use crate::running::{attempt, quietly};
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
-pub(super) type OfState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
-type OfStep<M> = Arc<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> bool + Send + Sync>;
+pub(super) type OfState = Arc<dyn Fn(&dyn Code, &dyn State) -> bool + Send + Sync>;
+type OfStep = Arc<dyn Fn(&dyn Code, &dyn State, &dyn State) -> bool + Send + Sync>;
 
 /// Why a condition is false of a step. A condition of states reads only the second state.
-pub(super) type Reason<M> = Box<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> Option<String> + Send + Sync>;
+pub(super) type Reason = Box<dyn Fn(&dyn Code, &dyn State, &dyn State) -> Option<String> + Send + Sync>;
 
 /// The evidence against an invariant that gives no reason shows a state whose text is at most this long.
 const SHOWN_BYTES_MAX: usize = 100;
 
-pub(super) enum Condition<M: Model> {
-    OfState(OfState<M>),
-    OfStep(OfStep<M>),
-    LeadsTo { trigger: OfState<M>, goal: OfState<M> },
+pub(super) enum Condition {
+    OfState(OfState),
+    OfStep(OfStep),
+    LeadsTo { trigger: OfState, goal: OfState },
 }
 
-pub(super) struct Claim<M: Model> {
+pub(super) struct Claim {
     /// As its author has written it.
     pub(super) name: String,
     pub(super) kind: PropertyKind,
     /// The member of each set that it is stated for, outermost first.
     pub(super) members: Vec<String>,
-    pub(super) condition: Condition<M>,
-    pub(super) reason: Reason<M>,
+    pub(super) condition: Condition,
+    pub(super) reason: Reason,
 }
 
 /// The invariants and the step properties of a design, whichever of them a check selects.
 ///
 /// They are also evaluated just outside the boundary, as TLC does outside a `CONSTRAINT`. Otherwise a boundary of three
 /// items would hide that a queue for three accepts a fourth.
-pub(super) struct Safety<M: Model> {
-    of_states: Vec<OfState<M>>,
-    of_steps: Vec<OfStep<M>>,
+pub(super) struct Safety {
+    of_states: Vec<OfState>,
+    of_steps: Vec<OfStep>,
 }
 
-impl<M: Model> Safety<M> {
-    pub(super) fn of(claims: &[Claim<M>]) -> Self {
+impl Safety {
+    pub(super) fn of(claims: &[Claim]) -> Self {
         let mut safety = Self { of_states: Vec::new(), of_steps: Vec::new() };
         for claim in claims {
             match (&claim.condition, claim.kind) {
@@ -66,13 +64,13 @@ impl<M: Model> Safety<M> {
         safety
     }
 
-    /// Whether a state violates one of them, or the step to it from the state `before`. A panic counts as a violation.
-    pub(super) fn is_violated(&self, model: &M, before: Option<&M::State>, state: &M::State) -> bool {
+    /// The stage of a state outside the boundary, if that state or the step to it violates a condition. A panic does.
+    pub(super) fn outside(&self, code: &dyn Code, before: Option<&dyn State>, state: &dyn State) -> Option<Arc<Stage>> {
         let holds = || {
-            self.of_states.iter().all(|holds| holds(model, state))
-                && before.is_none_or(|before| self.of_steps.iter().all(|holds| holds(model, before, state)))
+            self.of_states.iter().all(|holds| holds(code, state))
+                && before.is_none_or(|before| self.of_steps.iter().all(|holds| holds(code, before, state)))
         };
-        attempt(holds) != Ok(true)
+        (attempt(holds) != Ok(true)).then(|| state.to_stage(Some(Exception::Outside)))
     }
 }
 
@@ -85,28 +83,28 @@ struct Reading {
     asks: bool,
 }
 
-impl<M: Model<State: Debug>> Claim<M> {
-    fn read(&self, model: &M, state: &M::State) -> Result<Reading, Breakdown> {
+impl Claim {
+    fn read(&self, code: &dyn Code, state: &dyn State) -> Result<Reading, Breakdown> {
         attempt(|| match &self.condition {
             Condition::OfState(condition) => {
-                let has_finding = condition(model, state) == self.kind.is_witness();
+                let has_finding = condition(code, state) == self.kind.is_witness();
                 Reading { has_finding, asks: has_finding }
             }
             Condition::LeadsTo { trigger, goal } => {
-                Reading { has_finding: !goal(model, state), asks: trigger(model, state) }
+                Reading { has_finding: !goal(code, state), asks: trigger(code, state) }
             }
             Condition::OfStep(_) => Reading { has_finding: false, asks: false },
         })
     }
 
     /// Whether a step violates it.
-    fn read_step(&self, model: &M, before: &M::State, after: &M::State) -> Result<bool, Breakdown> {
+    fn read_step(&self, code: &dyn Code, before: &dyn State, after: &dyn State) -> Result<bool, Breakdown> {
         let Condition::OfStep(condition) = &self.condition else { return Ok(false) };
-        attempt(|| !condition(model, before, after))
+        attempt(|| !condition(code, before, after))
     }
 
     /// The sentence about a finding in a step, or about the failure of the condition. A state counts as a step to itself.
-    fn evidence(&self, model: &M, [before, after]: [&M::State; 2], failure: Option<&Breakdown>) -> Evidence {
+    fn evidence(&self, code: &dyn Code, [before, after]: [&dyn State; 2], failure: Option<&Breakdown>) -> Evidence {
         let of_member =
             if self.members.is_empty() { String::new() } else { format!(" for {}", self.members.join(", ")) };
         if let Some(failure) = failure {
@@ -120,7 +118,7 @@ impl<M: Model<State: Debug>> Claim<M> {
             PropertyKind::NoDeadlock => format!("work remains{of_member}"),
             _ => format!("the goal{of_member} is false"),
         };
-        if let Ok(Some(reason)) = quietly(|| attempt(|| (self.reason)(model, before, after))) {
+        if let Ok(Some(reason)) = quietly(|| attempt(|| (self.reason)(code, before, after))) {
             return Evidence::new(format!("{sentence}: {reason}"));
         }
 
@@ -153,10 +151,10 @@ pub(super) struct Finding {
 }
 
 /// The properties of one system. The built-in one is last, and has no claim.
-pub(super) struct Properties<M: Model> {
+pub(super) struct Properties {
     cards: Vec<PropertyCard>,
     /// Indexed like the cards, without the built-in one.
-    claims: Vec<Vec<Claim<M>>>,
+    claims: Vec<Vec<Claim>>,
 }
 
 /// Whether a property of this kind can fail for a set although it holds for each member.
@@ -164,11 +162,11 @@ fn needs_watching(kind: PropertyKind) -> bool {
     matches!(kind, PropertyKind::Eventually | PropertyKind::LeadsTo | PropertyKind::AlwaysPossible)
 }
 
-impl<M: Model<State: Debug + PartialEq>> Properties<M> {
+impl Properties {
     /// # Errors
     /// If there are too many, or a witness is stated for each member of a set.
-    pub(super) fn new(all: Vec<Claim<M>>, fairness: Fairness) -> Result<Self, String> {
-        let mut claims: Vec<Vec<Claim<M>>> = Vec::new();
+    pub(super) fn new(all: Vec<Claim>, fairness: Fairness) -> Result<Self, String> {
+        let mut claims: Vec<Vec<Claim>> = Vec::new();
         for claim in all {
             if claim.kind.is_witness() && !claim.members.is_empty() {
                 let name = claim.name;
@@ -217,7 +215,7 @@ impl<M: Model<State: Debug + PartialEq>> Properties<M> {
     }
 
     /// The claims of a property in the runs that watch this member.
-    fn claims(&self, property_ix: usize, watched: usize) -> &[Claim<M>] {
+    fn claims(&self, property_ix: usize, watched: usize) -> &[Claim] {
         let Some(claims) = self.claims.get(property_ix) else { return &[] };
         if needs_watching(claims[0].kind) {
             claims.get(watched..=watched).unwrap_or_default()
@@ -233,13 +231,7 @@ impl<M: Model<State: Debug + PartialEq>> Properties<M> {
     /// A condition that panics violates its property, unless that is a witness. It violates the built-in property too,
     /// because a goal that fails in one state may be reached in the next. But the condition of a deadlock is only about
     /// final states, and may panic elsewhere.
-    pub(super) fn evaluate(
-        &self,
-        model: &M,
-        stage: &Stage<M::State>,
-        watched: usize,
-        wanted: PropertySet,
-    ) -> Valuation {
+    pub(super) fn evaluate(&self, code: &dyn Code, stage: &Stage, watched: usize, wanted: PropertySet) -> Valuation {
         let mut valuation = Valuation::default();
 
         for (ix, card) in self.own_cards().iter().enumerate().filter(|(ix, _)| wanted.contains(*ix)) {
@@ -253,8 +245,8 @@ impl<M: Model<State: Debug + PartialEq>> Properties<M> {
             }
 
             for claim in self.claims(ix, watched) {
-                let reading = claim.read(model, stage.state()).unwrap_or_else(|_| {
-                    if card.kind != PropertyKind::NoDeadlock || is_final(model, stage.state()) {
+                let reading = claim.read(code, stage.state()).unwrap_or_else(|_| {
+                    if card.kind != PropertyKind::NoDeadlock || is_final(code, stage.state()) {
                         valuation.panics = valuation.panics.with(ix);
                     }
                     Reading { has_finding: !card.kind.is_witness(), asks: true }
@@ -275,31 +267,34 @@ impl<M: Model<State: Debug + PartialEq>> Properties<M> {
     }
 
     /// The `open` properties that a step violates.
-    pub(super) fn violated_by(&self, model: &M, step: [&Stage<M::State>; 2], open: PropertySet) -> PropertySet {
-        PropertySet::of(self.claims.len(), |ix| open.contains(ix) && self.violating_claim(model, step, ix).is_some())
+    pub(super) fn violated_by(&self, code: &dyn Code, step: [&Stage; 2], open: PropertySet) -> PropertySet {
+        PropertySet::of(self.claims.len(), |ix| open.contains(ix) && self.violating_claim(code, step, ix).is_some())
     }
 
-    fn violating_claim(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<&Claim<M>> {
-        let [Stage::At(before), Stage::At(after) | Stage::Outside(after)] = step else { return None };
-        self.claims(property_ix, 0).iter().find(|claim| claim.read_step(model, before, after).unwrap_or(true))
+    fn violating_claim(&self, code: &dyn Code, step: [&Stage; 2], property_ix: usize) -> Option<&Claim> {
+        if step[0].exception().is_some() || step[1].failure().is_some() {
+            return None;
+        }
+        let [before, after] = step.map(Stage::state);
+        self.claims(property_ix, 0).iter().find(|claim| claim.read_step(code, before, after).unwrap_or(true))
     }
 
     /// Describes what a property finds in a step, if it finds anything.
-    pub(super) fn step_finding(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<Finding> {
-        let claim = self.violating_claim(model, step, property_ix)?;
-        let breakdown = claim.read_step(model, step[0].state(), step[1].state()).err();
-        Some(Finding { evidence: claim.evidence(model, step.map(Stage::state), breakdown.as_ref()), breakdown })
+    pub(super) fn step_finding(&self, code: &dyn Code, step: [&Stage; 2], property_ix: usize) -> Option<Finding> {
+        let claim = self.violating_claim(code, step, property_ix)?;
+        let breakdown = claim.read_step(code, step[0].state(), step[1].state()).err();
+        Some(Finding { evidence: claim.evidence(code, step.map(Stage::state), breakdown.as_ref()), breakdown })
     }
 
     /// Describes what a property finds in a state, if it finds anything.
     pub(super) fn finding(
         &self,
-        model: &M,
-        stage: &Stage<M::State>,
+        code: &dyn Code,
+        stage: &Stage,
         watched: usize,
         property_ix: usize,
     ) -> Option<Finding> {
-        if !self.evaluate(model, stage, watched, PropertySet::ALL).findings.contains(property_ix) {
+        if !self.evaluate(code, stage, watched, PropertySet::ALL).findings.contains(property_ix) {
             return None;
         }
         if let Some(failure) = stage.failure() {
@@ -309,12 +304,12 @@ impl<M: Model<State: Debug + PartialEq>> Properties<M> {
         let is_built_in = property_ix == self.built_in_ix();
         let causes = if is_built_in { 0..self.claims.len() } else { property_ix..property_ix + 1 };
         causes.flat_map(|ix| self.claims(ix, watched)).find_map(|claim| {
-            let breakdown = match claim.read(model, stage.state()) {
+            let breakdown = match claim.read(code, stage.state()) {
                 Err(breakdown) => Some(breakdown),
                 Ok(reading) if reading.has_finding && !is_built_in => None,
                 Ok(_) => return None,
             };
-            Some(Finding { evidence: claim.evidence(model, [stage.state(); 2], breakdown.as_ref()), breakdown })
+            Some(Finding { evidence: claim.evidence(code, [stage.state(); 2], breakdown.as_ref()), breakdown })
         })
     }
 }

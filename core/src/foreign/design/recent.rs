@@ -1,8 +1,11 @@
 //! Which representative did a successor have a moment ago? Neighbours in a level have many successors in common, so each
 //! thread remembers its last ones, and saves most calls of the symmetry's function.
 
+use std::sync::Arc;
+
 use hashbrown::HashTable;
 
+use crate::foreign::stage::Stage;
 use crate::foreign::states::Key;
 use crate::system::Word;
 
@@ -12,22 +15,17 @@ const FINGERPRINT_SLOTS: usize = 1 << 13;
 const STATES_MAX: usize = 1 << 10;
 
 /// Successors, each with the number of its representative.
-pub(super) struct RecentSuccessors<S> {
+#[derive(Default)]
+pub(super) struct RecentSuccessors {
     /// The last successor for each remainder of a fingerprint. It is empty until there is one.
     by_fingerprint: Vec<Option<(Key, Word)>>,
     /// The successors without a fingerprint, by their hashes.
-    by_state: HashTable<(u64, S, Word)>,
+    by_state: HashTable<(u64, Arc<Stage>, Word)>,
 }
 
-impl<S> Default for RecentSuccessors<S> {
-    fn default() -> Self {
-        Self { by_fingerprint: Vec::new(), by_state: HashTable::new() }
-    }
-}
-
-impl<S: PartialEq> RecentSuccessors<S> {
+impl RecentSuccessors {
     #[inline]
-    pub(super) fn representative_of(&self, key: Key, state: &S) -> Option<Word> {
+    pub(super) fn representative_of(&self, key: Key, state: &Arc<Stage>) -> Option<Word> {
         if key.is_fingerprint {
             let (known, representative) = (*self.by_fingerprint.get(slot_of(key))?)?;
             (known == key).then_some(representative)
@@ -37,7 +35,7 @@ impl<S: PartialEq> RecentSuccessors<S> {
         }
     }
 
-    pub(super) fn insert(&mut self, key: Key, state: S, representative: Word) {
+    pub(super) fn insert(&mut self, key: Key, state: Arc<Stage>, representative: Word) {
         if key.is_fingerprint {
             self.by_fingerprint.resize(FINGERPRINT_SLOTS, None);
             self.by_fingerprint[slot_of(key)] = Some((key, representative));

@@ -14,19 +14,22 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use stateright::{Expectation, Property};
 
-use super::graph::{CANDIDATES_MIN, Expansion, Graph, NewStage};
-use super::machine::{Derived, Machine, Outcome, Unchanged};
-use super::stage::Stage;
+use super::actions::Action;
+use super::code::ModelCode;
+use super::derived::Derived;
+use super::graph::{Expansion, Graph};
+use super::machine::{Machine, Outcome, Unchanged};
 use crate::engine::Progress;
 use crate::foreign::cards::finds;
 use crate::foreign::check::{Checkable, Monitor, Space, TypedSpace};
 use crate::foreign::fingerprint::Encode;
 use crate::foreign::presenter::{Presenter, Renewals};
-use crate::foreign::states::Keep;
+use crate::foreign::stage::Stage;
+use crate::foreign::states::{Keep, NewStage};
 use crate::foreign::timers::timer_claims;
 use crate::running::attempt;
-use crate::store::Interner;
 use crate::store::table::Table;
+use crate::store::{Interner, cast};
 use crate::system::{
     Batch, FairInstance, FairInstances, Level, PropertySet, RecordedSteps, StepKind, Successors, TimerClaims, Word,
 };
@@ -42,7 +45,8 @@ struct Edge {
 
 /// A state is one word: its number.
 pub(in crate::foreign) struct PlainSpace<'a, M: Checkable> {
-    graph: Graph<M>,
+    model: Arc<M>,
+    graph: Graph,
     initial: Vec<Word>,
     presenter: &'a dyn Presenter<M>,
     monitor: &'a Monitor,
@@ -69,11 +73,10 @@ impl<'a, M: Checkable> PlainSpace<'a, M> {
         fairness: Level,
     ) -> Self {
         let properties = model.properties();
-
-        // Such a program often has glibc, which is slow if many states are allocated before one is freed.
-        let candidates_min = if std::mem::needs_drop::<M::State>() { 1 } else { CANDIDATES_MIN };
-        let graph = Graph::new(Machine::as_in_stateright(Arc::clone(model), fingerprint), candidates_min);
+        let code = ModelCode { model: Arc::clone(model), encode: fingerprint };
+        let graph = Graph::new(Machine::as_in_stateright(Box::new(code)));
         Self {
+            model: Arc::clone(model),
             initial: graph.initial(),
             graph,
             presenter,
@@ -89,51 +92,38 @@ impl<'a, M: Checkable> PlainSpace<'a, M> {
         }
     }
 
-    fn machine(&self) -> &Machine<M> {
-        &self.graph.derivation
+    fn machine(&self) -> &Machine {
+        &self.graph.machine
     }
 
     /// Expands states until the `monitor` of this search has reached a limit.
-    fn expand_share(
-        &self,
-        share: Range<usize>,
-        expansion: &mut Expansion<'_, M>,
-        open: PropertySet,
-        monitor: &Monitor,
-    ) {
-        let mut actions = Vec::new();
+    fn expand_share(&self, share: Range<usize>, expansion: &mut Expansion<'_>, open: PropertySet, monitor: &Monitor) {
         // The states that miss a goal, each with its edges. Those have the index of a candidate in place of a number.
         let mut unnumbered = Vec::new();
-        let mut candidate_count = 0;
 
         for state_ix in share.clone() {
             let from = expansion.parents[state_ix];
-            let missed_goals = || self.monitor.at(&[from], || self.findings(&[from], self.goals));
-            let misses_goal = !self.goals.is_empty() && !missed_goals().is_empty();
-            let mut edges = Vec::new();
-
-            let note = |action: Option<&M::Action>| misses_goal.then(|| self.instance_of(action));
             let stage = expansion.parent(state_ix);
-            self.machine().for_each_action(&stage, &mut actions, Unchanged::Kept, note, |outcome| {
-                let to = self.accepts(from, &outcome).then_some(candidate_count);
-                if let Some(instance) = outcome.about {
-                    edges.push(Edge { to, action_ix: outcome.action_ix, instance });
+            let missed_goals = || self.monitor.at(&[from], || self.findings(&[from], self.goals));
+
+            if self.goals.is_empty() || missed_goals().is_empty() {
+                // The other outcomes are cuts, and a panic ends the check.
+                for outcome in expansion.offer_successors(state_ix, &stage) {
+                    self.note_exception(from, &outcome);
+                    expansion.offer(state_ix, outcome);
                 }
-                candidate_count += Word::from(to.is_some());
-                expansion.offer(state_ix, outcome);
-            });
-            if misses_goal {
-                unnumbered.push((from, edges));
+            } else {
+                unnumbered.push((from, self.offer_edges(expansion, state_ix, &stage)));
             }
 
             if expansion.finish(state_ix) || state_ix + 1 == share.end {
-                expansion.number();
-                self.evaluate_new(&expansion.candidates.new, open.union(self.goals));
-                for (from, edges) in unnumbered.drain(..) {
-                    self.edges.set(from as usize, self.numbered(from, edges, &expansion.candidates.numbers).into());
-                }
-
-                monitor.count_steps(std::mem::take(&mut candidate_count) as usize);
+                expansion.number(|candidates| {
+                    self.evaluate_new(&candidates.new, open.union(self.goals));
+                    for (from, edges) in unnumbered.drain(..) {
+                        self.edges.set(from as usize, self.numbered(from, edges, &candidates.numbers).into());
+                    }
+                    monitor.count_steps(candidates.numbers.len());
+                });
                 if monitor.reached_limit().is_some() {
                     return;
                 }
@@ -141,38 +131,48 @@ impl<'a, M: Checkable> PlainSpace<'a, M> {
         }
     }
 
-    /// Whether an outcome is within the boundary. It passes a panic of the model on.
-    #[inline]
-    fn accepts<T>(&self, from: Word, outcome: &Outcome<M::State, T>) -> bool {
-        match &outcome.next {
-            Some(Stage::Failed(failure)) => self.monitor.at(&[from], || failure.breakdown.clone().raise()),
-            Some(_) => true,
-            None => {
-                self.monitor.note_boundary();
-                false
-            }
+    /// Makes the successors of a parent candidates. Returns its edges, each with the index of its candidate.
+    fn offer_edges(&self, expansion: &mut Expansion<'_>, state_ix: usize, stage: &Stage) -> Vec<Edge> {
+        let mut edges = Vec::new();
+        let note = |action: Option<&dyn Action>| self.instance_of(action);
+        self.machine().for_each_outcome(stage, Unchanged::Kept, note, |outcome| {
+            self.note_exception(expansion.parents[state_ix], &outcome);
+            let Outcome { action_ix, about: instance, .. } = outcome;
+            let to = expansion.offer(state_ix, outcome).map(|candidate_ix| candidate_ix as Word);
+            edges.push(Edge { to, action_ix, instance });
+        });
+        edges
+    }
+
+    /// Notes an outcome that leaves the boundary, and passes a panic of the model on.
+    fn note_exception<T>(&self, from: Word, outcome: &Outcome<T>) {
+        let Some(next) = &outcome.next else { return self.monitor.note_boundary() };
+        if let Some(failure) = next.failure() {
+            self.monitor.at(&[from], || failure.breakdown.clone().raise());
         }
     }
 
     /// Keeps the findings of new states. If a condition panics, the search evaluates it again when it gets there.
-    fn evaluate_new(&self, new: &[NewStage<M>], wanted: PropertySet) {
+    fn evaluate_new(&self, new: &[NewStage], wanted: PropertySet) {
         if self.graph.alike_count_max() > 1 {
             self.monitor.note_collisions(std::any::type_name::<M::State>(), self.graph.alike_count_max());
         }
 
-        let keep = |(number, stage): &NewStage<M>| self.graph.keep_findings(*number, self.evaluate(stage, wanted));
+        let keep = |(number, stage): &NewStage| self.graph.keep_findings(*number, self.evaluate(stage, wanted));
         if !self.has_failed_condition.load(Ordering::Relaxed) && attempt(|| new.iter().for_each(keep)).is_err() {
             self.has_failed_condition.store(true, Ordering::Relaxed);
         }
     }
 
     #[inline]
-    fn evaluate(&self, stage: &Stage<M::State>, wanted: PropertySet) -> PropertySet {
-        let finds = |ix: usize| finds(&self.properties[ix], &*self.machine().model, stage.state());
+    fn evaluate(&self, stage: &Stage, wanted: PropertySet) -> PropertySet {
+        let state = cast(stage.state());
+        let finds = |ix: usize| finds(&self.properties[ix], &*self.model, state);
         PropertySet::of(self.properties.len(), |ix| wanted.contains(ix) && finds(ix))
     }
 
-    fn instance_of(&self, action: Option<&M::Action>) -> FairInstance {
+    fn instance_of(&self, action: Option<&dyn Action>) -> FairInstance {
+        let action = action.map(|action| cast::<M::Action>(action));
         let claim = self.claims.as_ref().zip(action);
         FairInstance {
             kind: action.map_or(StepKind::Choose, |action| self.presenter.kind(action)),
@@ -203,7 +203,8 @@ impl<'a, M: Checkable> PlainSpace<'a, M> {
         let mut edges = Vec::new();
         let mut successors = Vec::new();
         for outcome in self.machine().outcomes(&self.graph.get(from), |action| self.instance_of(action)) {
-            let to = self.accepts(from, &outcome).then_some(successors.len() as Word);
+            self.note_exception(from, &outcome);
+            let to = outcome.next.is_some().then_some(successors.len() as Word);
             edges.push(Edge { to, action_ix: outcome.action_ix, instance: outcome.about });
             successors.extend(outcome.next.map(|next| (Derived::Step(outcome.action_ix).encode(), next)));
         }
@@ -266,7 +267,7 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
         self.fair_instances(state, &mut instances);
         let instance_of = |action: &M::Action| self.instance_of(Some(action));
         let stage = self.graph.get(state[0]);
-        timer_claims(&*self.machine().model, self.presenter, stage.state(), &instances.taken_by, &instance_of)
+        timer_claims(&*self.model, self.presenter, cast(stage.state()), &instances.taken_by, &instance_of)
     }
 
     fn presume_renewals(&self) -> bool {
@@ -292,6 +293,6 @@ impl<M: Checkable> TypedSpace<M::State> for PlainSpace<'_, M> {
     }
 
     fn state(&self, words: &[Word]) -> M::State {
-        self.graph.get(words[0]).state().clone()
+        cast::<M::State>(self.graph.get(words[0]).state()).clone()
     }
 }

@@ -15,20 +15,20 @@
 //! | those of each path that is reported | in full |
 //! | every successor that the search computes | only the findings |
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use hashbrown::HashTable;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-use super::declaration::DesignModel;
-use super::machine::{Machine, Outcome};
+use super::actions::Action;
+use super::code::is_final;
+use super::machine::{Machine, Outcome, Unchanged};
 use super::properties::Properties;
-use super::stage::{Stage, is_final};
 use crate::foreign::presenter::text_of;
+use crate::foreign::stage::Stage;
 use crate::parallel;
 use crate::rng::WalkRng;
-use crate::store::long_hash_of;
 use crate::system::{PropertyKind, PropertySet, ShowsIn};
 
 /// So many states near the start are compared.
@@ -49,24 +49,24 @@ pub(super) struct SymmetryTest {
 }
 
 /// A step, as far as a symmetry must keep it.
-struct ComparedStep<S> {
+struct ComparedStep {
     action: String,
     /// The representative of its result, and the hash of that.
-    next: (u64, Stage<S>),
+    next: (u64, Arc<Stage>),
     /// The properties of steps that it violates.
     violated: PropertySet,
 }
 
 /// What can happen in one state.
-struct Future<S> {
-    steps: Vec<ComparedStep<S>>,
+struct Future {
+    steps: Vec<ComparedStep>,
     leaves_boundary: bool,
 }
 
 /// The test of one design.
-struct Comparison<'a, M: DesignModel> {
-    machine: &'a Machine<M>,
-    properties: &'a Properties<M>,
+struct Comparison<'a> {
+    machine: &'a Machine,
+    properties: &'a Properties,
     /// It is asked before each successor is kept, because those of a single state may exceed the memory.
     should_continue: &'a (dyn Fn() -> bool + Sync),
 }
@@ -105,18 +105,13 @@ impl SymmetryTest {
 
     /// The representative of a stage. It records a flaw if the function panics, or if the stage has a finding that its
     /// representative lacks. The reverse shows when the path to that finding is confirmed.
-    pub(super) fn representative<M: DesignModel>(
-        &self,
-        machine: &Machine<M>,
-        properties: &Properties<M>,
-        stage: &Stage<M::State>,
-    ) -> Stage<M::State> {
+    pub(super) fn representative(&self, machine: &Machine, properties: &Properties, stage: &Arc<Stage>) -> Arc<Stage> {
         let comparison = Comparison { machine, properties, should_continue: &|| true };
         let representative = match comparison.representative(stage) {
             Ok(representative) => representative,
             Err(flaw) => {
                 self.record(flaw);
-                return stage.clone();
+                return Arc::clone(stage);
             }
         };
 
@@ -136,12 +131,7 @@ impl SymmetryTest {
     }
 
     /// Compares one stage with its representative in full.
-    pub(super) fn compare<M: DesignModel>(
-        &self,
-        machine: &Machine<M>,
-        properties: &Properties<M>,
-        stage: &Stage<M::State>,
-    ) -> Result<(), String> {
+    pub(super) fn compare(&self, machine: &Machine, properties: &Properties, stage: &Arc<Stage>) -> Result<(), String> {
         unless_cut(Comparison { machine, properties, should_continue: &|| true }.compare(stage)).map(drop)
     }
 
@@ -149,10 +139,10 @@ impl SymmetryTest {
     ///
     /// # Errors
     /// A flaw. One near the start comes first, because it has the simplest states.
-    pub(super) fn run<M: DesignModel>(
+    pub(super) fn run(
         &self,
-        machine: &Machine<M>,
-        properties: &Properties<M>,
+        machine: &Machine,
+        properties: &Properties,
         state_count: usize,
         should_continue: &(dyn Fn() -> bool + Sync),
     ) -> Result<bool, String> {
@@ -176,7 +166,7 @@ impl SymmetryTest {
     }
 }
 
-impl<M: DesignModel> Comparison<'_, M> {
+impl Comparison<'_> {
     /// Compares the states near the start. Returns whether those are all.
     fn compare_first_states(&self) -> Result<bool, Failure> {
         let mut queue = Vec::from_iter(self.machine.initial.iter().take(FIRST_STATES + 1).cloned());
@@ -193,9 +183,9 @@ impl<M: DesignModel> Comparison<'_, M> {
                 }
                 for next in self.successors(&queue[ix])? {
                     for unindexed in index.len()..queue.len() {
-                        index.insert_unique(long_hash_of(&queue[unindexed]), unindexed, |ix| long_hash_of(&queue[*ix]));
+                        index.insert_unique(queue[unindexed].long_hash(), unindexed, |ix| queue[*ix].long_hash());
                     }
-                    if queue.len() <= FIRST_STATES && index.find(long_hash_of(&next), |ix| queue[*ix] == next).is_none()
+                    if queue.len() <= FIRST_STATES && index.find(next.long_hash(), |ix| *queue[*ix] == *next).is_none()
                     {
                         queue.push(next);
                     }
@@ -230,7 +220,7 @@ impl<M: DesignModel> Comparison<'_, M> {
     }
 
     /// Compares stages on all threads. The failure is that of the first stage which has one.
-    fn compare_all(&self, stages: &[Stage<M::State>]) -> Result<(), Failure> {
+    fn compare_all(&self, stages: &[Arc<Stage>]) -> Result<(), Failure> {
         let results = parallel::map(stages.iter(), |stage| self.check_limits().and_then(|()| self.compare(stage)));
         results.into_iter().collect()
     }
@@ -242,11 +232,11 @@ impl<M: DesignModel> Comparison<'_, M> {
     /// The outcomes of a stage, if the limits allow all of them.
     fn outcomes<T>(
         &self,
-        stage: &Stage<M::State>,
-        note: impl Fn(Option<&M::Action>) -> T,
-    ) -> Result<Vec<Outcome<M::State, T>>, Failure> {
+        stage: &Arc<Stage>,
+        note: impl Fn(Option<&dyn Action>) -> T,
+    ) -> Result<Vec<Outcome<T>>, Failure> {
         let mut outcomes = Some(Vec::new());
-        self.machine.for_each_outcome(stage, note, |outcome| match &mut outcomes {
+        self.machine.for_each_outcome(stage, Unchanged::Dropped, note, |outcome| match &mut outcomes {
             Some(outcomes) if (self.should_continue)() => outcomes.push(outcome),
             _ => outcomes = None,
         });
@@ -254,21 +244,21 @@ impl<M: DesignModel> Comparison<'_, M> {
     }
 
     /// The successors within the boundary, in an order that does not depend on that of the actions.
-    fn successors(&self, stage: &Stage<M::State>) -> Result<Vec<Stage<M::State>>, Failure> {
+    fn successors(&self, stage: &Arc<Stage>) -> Result<Vec<Arc<Stage>>, Failure> {
         let outcomes = self.outcomes(stage, |_| ())?;
         let mut successors = Vec::from_iter(outcomes.into_iter().filter_map(|outcome| outcome.next));
-        successors.sort_by_cached_key(long_hash_of);
+        successors.sort_by_cached_key(|stage| stage.long_hash());
         Ok(successors)
     }
 
-    fn compare(&self, stage: &Stage<M::State>) -> Result<(), Failure> {
+    fn compare(&self, stage: &Arc<Stage>) -> Result<(), Failure> {
         let representative = self.representative(stage)?;
-        if stage.failure().is_some() || representative == *stage {
+        if stage.failure().is_some() || *representative == **stage {
             return Ok(());
         }
 
         let flaw = |difference: String| Err(Failure::Flaw(flaw(stage, &representative, &difference)));
-        if self.representative(&representative)? != representative {
+        if *self.representative(&representative)? != *representative {
             return flaw(format!("the second has yet another representative. {NOT_CANONICAL}"));
         }
         if !stage.is_outside() && !self.machine.is_within_boundary(representative.state()) {
@@ -286,7 +276,7 @@ impl<M: DesignModel> Comparison<'_, M> {
     }
 
     /// Describes something that can happen in one future and not in the other. `here` is the representative of both states.
-    fn only_in(&self, own: &Future<M::State>, other: &Future<M::State>, here: &Stage<M::State>) -> Option<String> {
+    fn only_in(&self, own: &Future, other: &Future, here: &Arc<Stage>) -> Option<String> {
         if own.leaves_boundary && !other.leaves_boundary {
             return Some("can a step leave the boundary".to_owned());
         }
@@ -294,13 +284,13 @@ impl<M: DesignModel> Comparison<'_, M> {
             return own.steps.first().map(|step| format!("is a step possible, such as `{}`", step.action));
         }
 
-        let mut by_hash: FxHashMap<u64, Vec<&ComparedStep<M::State>>> = FxHashMap::default();
+        let mut by_hash: FxHashMap<u64, Vec<&ComparedStep>> = FxHashMap::default();
         for step in &other.steps {
             by_hash.entry(step.next.0).or_default().push(step);
         }
 
         // A step between equivalent states matters only to a property of steps.
-        let mut relevant = own.steps.iter().filter(|step| step.next.1 != *here || !step.violated.is_empty());
+        let mut relevant = own.steps.iter().filter(|step| *step.next.1 != **here || !step.violated.is_empty());
         relevant.find_map(|step| {
             let candidates = by_hash.get(&step.next.0).into_iter().flatten();
             let mut alike = candidates.filter(|theirs| theirs.next == step.next).peekable();
@@ -316,7 +306,7 @@ impl<M: DesignModel> Comparison<'_, M> {
         })
     }
 
-    fn future(&self, stage: &Stage<M::State>) -> Result<Future<M::State>, Failure> {
+    fn future(&self, stage: &Arc<Stage>) -> Result<Future, Failure> {
         let of_steps = self.properties.that_show_in(ShowsIn::Step);
         let mut future = Future { steps: Vec::new(), leaves_boundary: false };
 
@@ -326,10 +316,10 @@ impl<M: DesignModel> Comparison<'_, M> {
                 continue;
             };
 
-            let violated = self.properties.violated_by(&self.machine.model, [stage, &next], of_steps);
+            let violated = self.properties.violated_by(&*self.machine.code, [stage, &next], of_steps);
             let next = self.representative(&next)?;
             let action = outcome.about.unwrap_or_default();
-            future.steps.push(ComparedStep { action, next: (long_hash_of(&next), next), violated });
+            future.steps.push(ComparedStep { action, next: (next.long_hash(), next), violated });
         }
 
         future.steps.sort_by(|one, other| one.action.cmp(&other.action));
@@ -337,17 +327,17 @@ impl<M: DesignModel> Comparison<'_, M> {
     }
 
     /// What the properties that symmetry preserves find in a stage.
-    fn findings(&self, stage: &Stage<M::State>) -> PropertySet {
+    fn findings(&self, stage: &Arc<Stage>) -> PropertySet {
         let preserved = PropertySet::ALL.without(self.properties.that_show_in(ShowsIn::Graph));
-        let findings = self.properties.evaluate(&self.machine.model, stage, 0, preserved).findings;
+        let findings = self.properties.evaluate(&*self.machine.code, stage, 0, preserved).findings;
 
         // The condition of a deadlock is only about final states.
         let of_deadlocks = findings.filter(|ix| self.properties.cards()[ix].kind == PropertyKind::NoDeadlock);
-        let are_relevant = of_deadlocks.is_empty() || is_final(&*self.machine.model, stage.state());
+        let are_relevant = of_deadlocks.is_empty() || is_final(&*self.machine.code, stage.state());
         if are_relevant { findings } else { findings.without(of_deadlocks) }
     }
 
-    fn compare_findings(&self, stage: &Stage<M::State>, representative: &Stage<M::State>) -> Result<(), String> {
+    fn compare_findings(&self, stage: &Arc<Stage>, representative: &Arc<Stage>) -> Result<(), String> {
         let own = self.findings(stage);
         let theirs = self.findings(representative);
         let Some(ix) = own.without(theirs).union(theirs.without(own)).iter().next() else { return Ok(()) };
@@ -357,7 +347,7 @@ impl<M: DesignModel> Comparison<'_, M> {
         Err(flaw(stage, representative, &format!("the condition of `{}` is true only in the {ordinal}", card.name)))
     }
 
-    fn representative(&self, stage: &Stage<M::State>) -> Result<Stage<M::State>, String> {
+    fn representative(&self, stage: &Arc<Stage>) -> Result<Arc<Stage>, String> {
         self.machine.representative(stage).map_err(|breakdown| {
             format!("the function of the symmetry {}\n  state: {}", breakdown.predicate(), text_of(stage.state()))
         })
@@ -367,7 +357,7 @@ impl<M: DesignModel> Comparison<'_, M> {
 const NOT_CANONICAL: &str = "Either the model treats the members differently, \
                              or the function does not return one state for all renamings of a state";
 
-fn flaw<S: std::fmt::Debug>(stage: &Stage<S>, representative: &Stage<S>, difference: &str) -> String {
+fn flaw(stage: &Arc<Stage>, representative: &Arc<Stage>, difference: &str) -> String {
     let [state, representative] = [stage, representative].map(|stage| text_of(stage.state()));
     format!(
         "the symmetry is wrong: these two states count as one, but {difference}\n  \

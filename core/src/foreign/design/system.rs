@@ -7,21 +7,25 @@
 //! the model. Only the [expansion](super::expansion) of the full search leads straight to representatives.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use super::declaration::{DeclaredFairness, DesignModel, Fair};
+use super::actions::Action;
+use super::code::Code;
+use super::declaration::{DeclaredFairness, Fair};
+use super::derived::Derived;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
-use super::graph::{CANDIDATES_MIN, Graph};
-use super::machine::{Derived, Machine, Outcome};
+use super::graph::Graph;
+use super::machine::{Machine, Outcome};
 use super::properties::{Properties, Valuation};
 use super::report_cache::ReportCache;
-use super::stage::Stage;
 use super::symmetry::SymmetryTest;
+use crate::foreign::stage::Stage;
 use crate::foreign::states::{Keep, saved};
-use crate::hash_maps::{Code, Repeats, forget_new_maps, watch};
+use crate::hash_maps::{self, Repeats, forget_new_maps, watch};
 use crate::running::Handler;
+use crate::store::Interner;
 use crate::store::table::Table;
-use crate::store::{Interner, long_hash_of};
 use crate::system::{
     ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation, PathConfirmation,
     PropertyCard, PropertyConditions, PropertyKind, PropertySet, ResourceUsage, SavedTables, SearchInternals, ShowsIn,
@@ -58,9 +62,9 @@ struct StoredGraph {
     ever_pending: AtomicU64,
 }
 
-pub(super) struct DesignSystem<M: DesignModel> {
-    pub(super) states: Graph<M>,
-    pub(super) properties: Properties<M>,
+pub(super) struct DesignSystem {
+    pub(super) states: Graph,
+    pub(super) properties: Properties,
     /// If states count as one with their representatives.
     pub(super) symmetry: Option<SymmetryTest>,
     /// If it decides a liveness property.
@@ -79,11 +83,11 @@ pub(super) struct DesignSystem<M: DesignModel> {
     pub(super) reports: ReportCache,
 }
 
-impl<M: DesignModel> DesignSystem<M> {
-    pub(super) fn new(machine: Machine<M>, properties: Properties<M>, uses_symmetry: bool, repeats: Repeats) -> Self {
+impl DesignSystem {
+    pub(super) fn new(machine: Machine, properties: Properties, uses_symmetry: bool, repeats: Repeats) -> Self {
         let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
         Self {
-            states: Graph::new(machine, CANDIDATES_MIN),
+            states: Graph::new(machine),
             symmetry: uses_symmetry.then(SymmetryTest::default),
             graph: decides_liveness.then(StoredGraph::default),
             classes: Interner::default(),
@@ -99,12 +103,12 @@ impl<M: DesignModel> DesignSystem<M> {
         }
     }
 
-    pub(super) fn machine(&self) -> &Machine<M> {
-        &self.states.derivation
+    pub(super) fn machine(&self) -> &Machine {
+        &self.states.machine
     }
 
-    pub(super) fn model(&self) -> &M {
-        &self.machine().model
+    pub(super) fn code(&self) -> &dyn Code {
+        &*self.machine().code
     }
 
     /// The steps that change a state, each with what `note` makes of its action. Those that are cut come first,
@@ -112,7 +116,12 @@ impl<M: DesignModel> DesignSystem<M> {
     ///
     /// They are sorted by their results, because a model may list its actions in another order each time. Steps with one
     /// result are sorted by their notes. So an index means the same step for notes that begin alike.
-    pub(super) fn steps<T: Ord>(&self, from: Word, keep: Keep, note: impl Fn(Option<&M::Action>) -> T) -> Vec<Step<T>> {
+    pub(super) fn steps<T: Ord>(
+        &self,
+        from: Word,
+        keep: Keep,
+        note: impl Fn(Option<&dyn Action>) -> T,
+    ) -> Vec<Step<T>> {
         let stage = self.states.get(from);
         let mut steps = Vec::new();
         let mut notes = Vec::new();
@@ -121,7 +130,7 @@ impl<M: DesignModel> DesignSystem<M> {
             self.with_one_outcome(from, &stage, || self.machine().outcomes(&stage, note))
         {
             if let Some(next) = next {
-                notes.push(((next.is_outside(), long_hash_of(&next)), about));
+                notes.push(((next.is_outside(), next.long_hash()), about));
                 successors.push((Derived::Step(action_ix).encode(), next));
             } else {
                 steps.push(((false, 0), Step { to: None, about }));
@@ -138,7 +147,7 @@ impl<M: DesignModel> DesignSystem<M> {
     /// The result of `expand`, which computes the outcomes of the stage with this number. It raises a refusal if a repeat
     /// has other outcomes.
     #[inline]
-    pub(super) fn with_one_outcome<T>(&self, number: Word, stage: &Stage<M::State>, expand: impl FnOnce() -> T) -> T {
+    pub(super) fn with_one_outcome<T>(&self, number: Word, stage: &Stage, expand: impl FnOnce() -> T) -> T {
         let (result, has_maps) = watch(expand);
         self.repeat_if_due(number, stage, has_maps);
         result
@@ -146,9 +155,9 @@ impl<M: DesignModel> DesignSystem<M> {
 
     /// Repeats the steps of a stage if they have created a hash map, and else now and then.
     #[inline]
-    pub(super) fn repeat_if_due(&self, number: Word, stage: &Stage<M::State>, has_maps: bool) {
+    pub(super) fn repeat_if_due(&self, number: Word, stage: &Stage, has_maps: bool) {
         let is_sampled = number % STATES_PER_REPEAT == STATES_PER_REPEAT - 1;
-        let repeat_count = if has_maps { self.repeats.count_call(Code::Step) } else { is_sampled.into() };
+        let repeat_count = if has_maps { self.repeats.count_call(hash_maps::Code::Step) } else { is_sampled.into() };
         if repeat_count > 0 {
             require_one_result(self.machine(), stage, repeat_count).unwrap_or_else(|refusal| refusal.raise());
             forget_new_maps();
@@ -157,16 +166,16 @@ impl<M: DesignModel> DesignSystem<M> {
 
     /// The result of `conditions` about a stage. It raises a refusal if that depends on the order of a hash map.
     #[inline]
-    pub(super) fn one_result<T: PartialEq>(&self, stage: &Stage<M::State>, conditions: impl Fn() -> T) -> T {
+    pub(super) fn one_result<T: PartialEq>(&self, stage: &Stage, conditions: impl Fn() -> T) -> T {
         let (result, has_maps) = watch(&conditions);
-        if has_maps && (0..self.repeats.count_call(Code::Condition)).any(|_| conditions() != result) {
+        if has_maps && (0..self.repeats.count_call(hash_maps::Code::Condition)).any(|_| conditions() != result) {
             two_results("the condition of a property", stage, "").raise();
         }
         result
     }
 
     /// The fairness of an action. A run cannot get around the failure of `actions`.
-    pub(super) fn fairness_of(&self, action: Option<&M::Action>) -> Fair {
+    pub(super) fn fairness_of(&self, action: Option<&dyn Action>) -> Fair {
         action.map_or(Fair::PROGRESS, |action| self.machine().fairness.of(action))
     }
 
@@ -222,7 +231,7 @@ impl<M: DesignModel> DesignSystem<M> {
         let evaluate = |wanted| {
             let stage = self.states.get(state[0]);
             let _running = self.machine().enter(Handler::Condition);
-            self.one_result(&stage, || self.properties.evaluate(self.model(), &stage, watched, wanted))
+            self.one_result(&stage, || self.properties.evaluate(self.code(), &stage, watched, wanted))
         };
 
         let Some(graph) = &self.graph else {
@@ -245,7 +254,7 @@ impl<M: DesignModel> DesignSystem<M> {
     }
 
     /// The representative of a stage that a search has reached. After a flaw of the symmetry it is the stage itself.
-    pub(super) fn tested_representative(&self, stage: &Stage<M::State>) -> Stage<M::State> {
+    pub(super) fn tested_representative(&self, stage: &Arc<Stage>) -> Arc<Stage> {
         let test = self.symmetry.as_ref().expect("only a system with symmetry has representatives");
         test.representative(self.machine(), &self.properties, stage)
     }
@@ -258,7 +267,7 @@ fn add_step(out: &mut Successors, to: Option<Word>) {
     }
 }
 
-impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
+impl TransitionSystem for DesignSystem {
     fn word_count(&self) -> usize {
         2
     }
@@ -294,7 +303,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
 
         let [before, after] = [before, after].map(|state| self.states.get(state[0]));
         let _running = self.machine().enter(Handler::Condition);
-        self.one_result(&before, || self.properties.violated_by(self.model(), [&before, &after], open))
+        self.one_result(&before, || self.properties.violated_by(self.code(), [&before, &after], open))
     }
 
     fn internals(&self) -> SearchInternals<'_> {
@@ -319,7 +328,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> PropertyConditions for DesignSystem<M> {
+impl PropertyConditions for DesignSystem {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         self.valuation(state, open).asks.intersection(open)
     }
@@ -350,7 +359,7 @@ impl<M: DesignModel> PropertyConditions for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> StepFairness for DesignSystem<M> {
+impl StepFairness for DesignSystem {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         out.taken_by.clear();
         out.ruled_out.clear();
@@ -361,7 +370,7 @@ impl<M: DesignModel> StepFairness for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> StepLabels for DesignSystem<M> {
+impl StepLabels for DesignSystem {
     /// A walk continues from only one successor, so it keeps none.
     fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
         self.expand(state[0], Keep::Cached, out);
@@ -372,7 +381,7 @@ impl<M: DesignModel> StepLabels for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> Merging for DesignSystem<M> {
+impl Merging for DesignSystem {
     fn is_quotient(&self) -> bool {
         self.symmetry.is_some()
     }
@@ -381,7 +390,7 @@ impl<M: DesignModel> Merging for DesignSystem<M> {
         if self.is_quotient() {
             let representative = self.tested_representative(&self.states.get(state[0]));
             let origin = Derived::Representative.encode();
-            state[0] = self.states.number_all(state[0], [(origin, representative)], Keep::Cached).numbers[0];
+            state[0] = self.states.number_all(state[0], vec![(origin, representative)], Keep::Cached).numbers[0];
         }
     }
 
@@ -396,7 +405,7 @@ impl<M: DesignModel> Merging for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> Confirmation for DesignSystem<M> {
+impl Confirmation for DesignSystem {
     fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         require_consistent_fairness(self.known_classes())?;
 
@@ -418,14 +427,14 @@ impl<M: DesignModel> Confirmation for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> PathConfirmation for DesignSystem<M> {
+impl PathConfirmation for DesignSystem {
     fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
         let Some(test) = &self.symmetry else { return Ok(()) };
         states.iter().try_for_each(|state| test.compare(self.machine(), &self.properties, &self.states.get(state[0])))
     }
 }
 
-impl<M: DesignModel> SavedTables for DesignSystem<M> {
+impl SavedTables for DesignSystem {
     /// A checkpoint would forget a flaw of the symmetry.
     fn save_tables(&self) -> Option<Vec<u32>> {
         let has_flaw = self.symmetry.as_ref().is_some_and(SymmetryTest::has_flaw);
@@ -458,7 +467,7 @@ impl<M: DesignModel> SavedTables for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> ResourceUsage for DesignSystem<M> {
+impl ResourceUsage for DesignSystem {
     fn table_bytes(&self) -> usize {
         let of_graph = |graph: &StoredGraph| {
             let steps = graph.step_count.load(Ordering::Relaxed) * size_of::<Step<u32>>();
@@ -472,7 +481,7 @@ impl<M: DesignModel> ResourceUsage for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> ActionClasses for DesignSystem<M> {
+impl ActionClasses for DesignSystem {
     fn level_max(&self, instance: FairInstance) -> Level {
         self.classes.get(instance.number).level
     }
@@ -482,7 +491,7 @@ impl<M: DesignModel> ActionClasses for DesignSystem<M> {
     }
 }
 
-impl<M: DesignModel> WorkMeter for DesignSystem<M> {
+impl WorkMeter for DesignSystem {
     /// A walk computes all steps of a state to take one of them.
     fn code_work(&self) -> u64 {
         self.walked_step_count.load(Ordering::Relaxed) * self.step_work() * WALK_WORK_FACTOR
@@ -497,6 +506,6 @@ impl<M: DesignModel> WorkMeter for DesignSystem<M> {
     }
 
     fn step_work(&self) -> u64 {
-        if std::mem::needs_drop::<M::State>() { HEAP_STEP_WORK } else { STEP_WORK }
+        if self.code().has_heap_states() { HEAP_STEP_WORK } else { STEP_WORK }
     }
 }

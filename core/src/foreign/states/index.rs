@@ -1,40 +1,64 @@
 //! Which states have a certain hash? All threads read this table without a lock, while one of them adds to it.
+//!
+//! A bucket is one line of the processor's cache. Its first word has a byte for each slot, so a lookup tests all slots with
+//! a few instructions and without a branch. The last byte of that word tells most lookups that they can stop at a full
+//! bucket, as in Boost's `unordered_flat_map`.
 
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use prefetch_index::prefetch_index;
 
 use crate::system::Word;
 
-/// So many slots fill one line of the processor's cache.
-const BUCKET_SLOTS: usize = 8;
+const BUCKET_SLOTS: usize = 7;
 const BUCKETS_MIN: usize = 8;
 /// With more states than this in the average bucket, too many buckets overflow.
 const STATES_PER_BUCKET_MAX: usize = 6;
-/// The tag of a free slot.
-const FREE: u32 = 0;
 
-/// Its slots fill from the first to the last. Each has 32 bits of a state's hash, its *tag*, and the number of that state.
-///
-/// A lookup compares all tags without a branch. Stopping at the first match would be mispredicted most of the time.
+/// The lowest and the highest bit of each byte that belongs to a slot.
+const LOW_BITS: u64 = 0x0001_0101_0101_0101;
+const HIGH_BITS: u64 = LOW_BITS << 7;
+
+/// 32 bits of a state's hash. Its high bits choose the bucket, and its low bits the mark.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Tag(pub(super) u32);
+
+impl Tag {
+    /// The byte of a slot with this tag. That of a free slot is 0.
+    #[inline(always)]
+    fn mark(self) -> u64 {
+        u64::from(self.0 as u8 | 0x80)
+    }
+
+    /// The bit that a bucket gets when a state with this tag finds it full.
+    #[inline(always)]
+    fn overflow_bit(self) -> u64 {
+        1 << (8 * BUCKET_SLOTS as u32 + self.0 % 8)
+    }
+}
+
+/// Its slots fill from the first to the last.
 #[derive(Default)]
 #[repr(align(64))]
 struct Bucket {
-    tags: [AtomicU32; BUCKET_SLOTS],
-    numbers: [AtomicU32; BUCKET_SLOTS],
+    /// From the lowest byte on: the mark of each slot, and then the overflow bits.
+    marks: AtomicU64,
+    /// Each has a tag, above the number of its state.
+    slots: [AtomicU64; BUCKET_SLOTS],
 }
 
 impl Bucket {
-    /// One bit for each slot with this tag.
     #[inline(always)]
-    fn slots_with(&self, tag: u32) -> u32 {
-        self.tags.iter().rfold(0, |slots, other| 2 * slots + u32::from(other.load(Ordering::Acquire) == tag))
+    fn slot(&self, slot_ix: usize) -> (Tag, Word) {
+        let slot = self.slots[slot_ix].load(Ordering::Relaxed);
+        (Tag((slot >> Word::BITS) as u32), slot as Word)
     }
+}
 
-    #[inline(always)]
-    fn is_full(&self) -> bool {
-        self.tags[BUCKET_SLOTS - 1].load(Ordering::Relaxed) != FREE
-    }
+#[inline(always)]
+fn used_count(marks: u64) -> usize {
+    // The overflow bits are above the last slot, whose own bit is set here so that a full bucket gives its size.
+    ((!marks & HIGH_BITS | 0x80 << (8 * BUCKET_SLOTS)).trailing_zeros() / 8) as usize
 }
 
 /// An open hash table. A state whose bucket is full goes into the next one.
@@ -56,39 +80,43 @@ impl Index {
     }
 
     /// The first bucket that may have a tag.
-    #[inline]
-    fn home(&self, tag: u32) -> usize {
-        ((u64::from(tag) * self.buckets.len() as u64) >> u32::BITS) as usize
+    #[inline(always)]
+    fn home(&self, tag: Tag) -> usize {
+        ((u64::from(tag.0) * self.buckets.len() as u64) >> u32::BITS) as usize
     }
 
-    #[inline]
+    #[inline(always)]
     fn after(&self, place: usize) -> usize {
         if place + 1 == self.buckets.len() { 0 } else { place + 1 }
     }
 
     /// Starts to bring the bucket of a tag into the processor's cache.
-    #[inline]
-    pub(super) fn prefetch(&self, tag: u32) {
+    #[inline(always)]
+    pub(super) fn prefetch(&self, tag: Tag) {
         prefetch_index(&self.buckets, self.home(tag));
     }
 
     /// The first state with this tag for which `is_it` is true.
     #[inline(always)]
-    pub(super) fn find(&self, tag: u32, mut is_it: impl FnMut(Word) -> bool) -> Option<Word> {
-        let tag = other_than_free(tag);
+    pub(super) fn find(&self, tag: Tag, mut is_it: impl FnMut(Word) -> bool) -> Option<Word> {
         let mut place = self.home(tag);
         loop {
             let bucket = &self.buckets[place];
-            let mut slots = bucket.slots_with(tag);
-            while slots != 0 {
-                let number = bucket.numbers[slots.trailing_zeros() as usize].load(Ordering::Relaxed);
-                if is_it(number) {
+            let marks = bucket.marks.load(Ordering::Acquire);
+
+            // Subtracting 1 sets the high bit of each byte that is 0. A borrow may add used slots with another mark.
+            let differences = marks ^ (tag.mark() * LOW_BITS);
+            let mut matches = differences.wrapping_sub(LOW_BITS) & !differences & HIGH_BITS;
+            while matches != 0 {
+                let (other, number) = bucket.slot(matches.trailing_zeros() as usize / 8);
+                if other == tag && is_it(number) {
                     return Some(number);
                 }
-                slots &= slots - 1;
+                matches &= matches - 1;
             }
 
-            if !bucket.is_full() {
+            // Only full buckets have such bits, and some bucket is not full.
+            if marks & tag.overflow_bit() == 0 {
                 return None;
             }
             place = self.after(place);
@@ -97,18 +125,21 @@ impl Index {
 
     /// Adds a state, for which the table has room. No other thread may do so at the same time.
     #[inline]
-    pub(super) fn insert(&self, tag: u32, number: Word) {
-        let tag = other_than_free(tag);
+    pub(super) fn insert(&self, tag: Tag, number: Word) {
         let mut place = self.home(tag);
-        while self.buckets[place].is_full() {
+        loop {
+            let bucket = &self.buckets[place];
+            let marks = bucket.marks.load(Ordering::Relaxed);
+            let slot_ix = used_count(marks);
+
+            if let Some(slot) = bucket.slots.get(slot_ix) {
+                // The mark is last, because it makes the slot visible.
+                slot.store(u64::from(tag.0) << Word::BITS | u64::from(number), Ordering::Relaxed);
+                return bucket.marks.store(marks | tag.mark() << (8 * slot_ix), Ordering::Release);
+            }
+            bucket.marks.store(marks | tag.overflow_bit(), Ordering::Release);
             place = self.after(place);
         }
-
-        // The tag is last, because it makes the number visible.
-        let bucket = &self.buckets[place];
-        let slot = bucket.slots_with(FREE).trailing_zeros() as usize;
-        bucket.numbers[slot].store(number, Ordering::Relaxed);
-        bucket.tags[slot].store(tag, Ordering::Release);
     }
 
     #[inline]
@@ -119,10 +150,10 @@ impl Index {
     /// A copy with room for twice as many states.
     pub(super) fn grown_for(&self, state_count: usize) -> Self {
         let grown = Self::with_buckets((2 * state_count).div_ceil(STATES_PER_BUCKET_MAX));
-        for Bucket { tags, numbers } in &self.buckets {
-            let tags = tags.iter().map(|tag| tag.load(Ordering::Relaxed)).take_while(|tag| *tag != FREE);
-            for (tag, number) in tags.zip(numbers) {
-                grown.insert(tag, number.load(Ordering::Relaxed));
+        for bucket in &self.buckets {
+            for slot_ix in 0..used_count(bucket.marks.load(Ordering::Relaxed)) {
+                let (tag, number) = bucket.slot(slot_ix);
+                grown.insert(tag, number);
             }
         }
         grown
@@ -133,19 +164,13 @@ impl Index {
     }
 }
 
-/// The tag of a free slot counts as the next one.
-#[inline]
-fn other_than_free(tag: u32) -> u32 {
-    tag.max(FREE + 1)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn equal_and_extreme_tags_overflow_their_buckets_and_survive_growth() {
-        let tags = Vec::from_iter([FREE, 1, u32::MAX].into_iter().cycle().take(45));
+        let tags = Vec::from_iter([0, 1, u32::MAX].map(Tag).into_iter().cycle().take(45));
         let index = Index::default();
         (0..).zip(&tags).for_each(|(number, tag)| index.insert(*tag, number));
 
@@ -153,7 +178,8 @@ mod tests {
             for (number, tag) in (0..).zip(&tags) {
                 assert_eq!(index.find(*tag, |other| other == number), Some(number));
             }
-            assert_eq!(index.find(u32::MAX, |other| other == 0), None);
+            assert_eq!(index.find(Tag(u32::MAX), |other| other == 0), None);
+            assert_eq!(index.find(Tag(0x80), |_| true), None, "it has the mark of the tag 0");
         }
     }
 }

@@ -10,11 +10,12 @@
 //! So a hash from `Hash` never merges two states. Rebuilt states stay in a cache. That grows while rebuilding is a large
 //! part of the work, and then expanded states stay in it too.
 //!
-//! Each thread collects some dozens of [`Candidates`], and looks them up without waiting for the others. It takes a lock only
-//! to number those that are new. So the numbers depend on the threads, and nothing else may depend on the numbers.
+//! Each thread looks its [`Candidates`] up without waiting for the others. It takes a lock only to number those that are
+//! new. So the numbers depend on the threads, and nothing else may depend on the numbers.
 //!
 //! | file | contains |
 //! |---|---|
+//! | `candidates` | the stages that one thread is about to number |
 //! | `index` | the numbers by hash |
 //! | `records` | what stays of every state |
 //! | `window` | the states in memory |
@@ -22,6 +23,7 @@
 //! | `contended` | values that all threads write |
 //! | `saved` | the states in a checkpoint |
 
+mod candidates;
 mod contended;
 mod index;
 mod records;
@@ -31,24 +33,23 @@ pub(super) mod saved;
 mod tests;
 mod window;
 
-use std::fmt::Debug;
-use std::hash::Hash;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::{RwLock, RwLockUpgradableReadGuard};
+use parking_lot::RwLock;
 use smallvec::SmallVec;
 
+pub(super) use self::candidates::Candidates;
 use self::contended::Contended;
-use self::index::Index;
+use self::index::{Index, Tag};
 use self::records::Records;
 pub(super) use self::records::{INITIAL, Origin};
 pub(super) use self::window::Keep;
 use self::window::Window;
 use super::fingerprint::Encoder;
+use super::stage::Stage;
 use crate::refusal::Refusal;
-use crate::store::long_hash_of;
 use crate::system::Word;
 
 /// The cache grows unless there are at least this many lookups for each state that is rebuilt to be compared.
@@ -57,108 +58,53 @@ const LOOKUPS_PER_REBUILD: usize = 128;
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
 const GROWTH_PER_REBUILD: usize = 2;
-/// So many states are encoded before the first of them is hashed. Reading bytes that were just written stalls the processor.
-const ENCODED_TOGETHER: usize = 8;
 /// Fewer states are not worth a thread to free them.
 const FREED_IN_BACKGROUND_MIN: usize = 1 << 14;
 
-/// Identifies states, and computes one again from its origin.
-pub(super) trait Derivation {
-    type State: Debug + PartialEq + Hash;
+/// A stage that has just got its number.
+pub(super) type NewStage = (Word, Arc<Stage>);
 
-    /// Appends the encoding of a state, if it has a fingerprint. Returns where the encoding is.
-    fn encode(&self, state: &Self::State, encoder: &mut Encoder) -> Option<Range<usize>>;
+/// Identifies stages, and computes one again from its origin.
+pub(super) trait Derivation: Send + Sync {
+    /// The key of a stage. The `encoder` is only a buffer.
+    fn key(&self, stage: &Stage, encoder: &mut Encoder) -> Key;
 
-    /// The successor of `before`, or else the initial state, that `fits`.
+    /// The successor of `before`, or else the initial stage, that `fits`.
     ///
     /// That is usually the one of `step`. But a model may list its actions in the order of a hash set, which differs
     /// between equal states, so the others must be tried too.
-    fn derive(
-        &self,
-        before: Option<&Self::State>,
-        step: u32,
-        fits: &dyn Fn(&Self::State) -> bool,
-    ) -> Option<Self::State>;
+    fn derive(&self, before: Option<&Arc<Stage>>, step: u32, fits: &dyn Fn(&Stage) -> bool) -> Option<Arc<Stage>>;
 }
 
 /// What the store knows a state by. Its record has the hash, and the index has the tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Key {
     pub(super) hash: u64,
-    tag: u32,
+    tag: Tag,
     /// Whether these are 96 bits of a fingerprint. If not, `==` must confirm a match.
     pub(super) is_fingerprint: bool,
 }
 
 impl Key {
-    /// The key of a state, whose encoding may be in the `encoder`.
     #[inline(always)]
-    fn of(state: &impl Hash, encoding: Option<Range<usize>>, encoder: &Encoder) -> Self {
-        if let Some(encoding) = encoding {
-            let fingerprint = encoder.fingerprint_at(encoding);
-            return Self { hash: fingerprint as u64, tag: (fingerprint >> u64::BITS) as u32, is_fingerprint: true };
-        }
-        let hash = long_hash_of(state);
-        Self { hash, tag: (hash ^ hash >> u32::BITS) as u32, is_fingerprint: false }
+    pub(super) fn of_fingerprint(fingerprint: u128) -> Self {
+        Self { hash: fingerprint as u64, tag: Tag((fingerprint >> u64::BITS) as u32), is_fingerprint: true }
     }
-}
 
-/// A candidate that the first lookup has not found.
-struct Unknown<S> {
-    candidate_ix: usize,
-    state: Arc<S>,
-    /// How many other states have its hash.
-    alike_count: usize,
-}
-
-/// States that are [numbered](States::number) together. One thread uses it again and again.
-///
-/// All successors of a state must be among the same candidates, or else stay until they are expanded.
-pub(super) struct Candidates<S> {
-    /// These three are indexed by candidate.
-    states: Vec<S>,
-    origins: Vec<Origin>,
-    keys: Vec<Key>,
-    unknown: Vec<Unknown<S>>,
-    /// The unknown ones that the second lookup has found.
-    duplicates: Vec<Arc<S>>,
-    pub(super) encoder: Encoder,
-    /// The numbers of the last candidates, in their order.
-    pub(super) numbers: Vec<Word>,
-    /// Those of them that were new.
-    pub(super) new: Vec<(Word, Arc<S>)>,
-}
-
-impl<S> Default for Candidates<S> {
-    fn default() -> Self {
-        Self {
-            states: Vec::new(),
-            origins: Vec::new(),
-            keys: Vec::new(),
-            unknown: Vec::new(),
-            duplicates: Vec::new(),
-            encoder: Encoder::default(),
-            numbers: Vec::new(),
-            new: Vec::new(),
-        }
-    }
-}
-
-impl<S> Candidates<S> {
+    /// The key of a stage with this [hash](Stage::long_hash).
     #[inline(always)]
-    pub(super) fn push(&mut self, origin: Origin, state: S) {
-        self.states.push(state);
-        self.origins.push(origin);
+    pub(super) fn of_hash(hash: u64) -> Self {
+        Self { hash, tag: Tag((hash ^ hash >> u32::BITS) as u32), is_fingerprint: false }
     }
 }
 
 /// The numbered states of a model. All threads share them.
-pub(super) struct States<D: Derivation> {
-    pub(super) derivation: D,
+pub(super) struct States {
+    derivation: Arc<dyn Derivation>,
     /// The thread with the upgradable lock may add states.
-    index: Contended<RwLock<Index>>,
+    index: Contended<RwLock<Arc<Index>>>,
     records: Records,
-    window: Window<D::State>,
+    window: Window,
     lookup_count: Contended<AtomicUsize>,
     /// The states that were rebuilt for `==`, with their ancestors.
     compared_count: AtomicUsize,
@@ -167,8 +113,8 @@ pub(super) struct States<D: Derivation> {
     alike_count_max: AtomicUsize,
 }
 
-impl<D: Derivation> States<D> {
-    pub(super) fn new(derivation: D) -> Self {
+impl States {
+    pub(super) fn new(derivation: Arc<dyn Derivation>) -> Self {
         Self {
             derivation,
             index: Contended::default(),
@@ -181,106 +127,18 @@ impl<D: Derivation> States<D> {
         }
     }
 
-    #[inline]
-    pub(super) fn key(&self, state: &D::State, encoder: &mut Encoder) -> Key {
-        encoder.clear();
-        Key::of(state, self.derivation.encode(state, encoder), encoder)
-    }
-
-    /// Replaces the keys of the candidates. Their buckets are on the way to the processor's cache afterwards.
-    fn compute_keys(&self, index: &Index, Candidates { states, keys, encoder, .. }: &mut Candidates<D::State>) {
-        keys.clear();
-        let mut encodings = [const { None }; ENCODED_TOGETHER];
-        for group in states.chunks(ENCODED_TOGETHER) {
-            encoder.clear();
-            for (state, encoding) in group.iter().zip(&mut encodings) {
-                *encoding = self.derivation.encode(state, encoder);
-            }
-            for (state, encoding) in group.iter().zip(&encodings) {
-                let key = Key::of(state, encoding.clone(), encoder);
-                index.prefetch(key.tag);
-                keys.push(key);
-            }
-        }
-    }
-
     /// Numbers all successors of a state, or all initial states, in their order. Each comes with the step of its origin.
-    pub(super) fn number_all(
-        &self,
-        from: Word,
-        siblings: impl IntoIterator<Item = (u32, D::State)>,
-        keep: Keep,
-    ) -> Candidates<D::State> {
-        let mut candidates = Candidates::default();
-        for (step, state) in siblings {
-            candidates.push(Origin { from, step }, state);
+    pub(super) fn number_all(&self, from: Word, siblings: Vec<(u32, Arc<Stage>)>, keep: Keep) -> Candidates<'_> {
+        let mut encoder = Encoder::default();
+        let keys = Vec::from_iter(siblings.iter().map(|(_, stage)| self.derivation.key(stage, &mut encoder)));
+        let mut candidates = Candidates::new(self);
+        keys.iter().for_each(|key| candidates.prefetch(*key));
+
+        for ((step, stage), key) in siblings.into_iter().zip(keys) {
+            candidates.push(Origin { from, step }, key, stage);
         }
-        self.number(&mut candidates, keep);
+        candidates.number(keep);
         candidates
-    }
-
-    /// Gives each candidate the next number, unless it has one.
-    pub(super) fn number(&self, candidates: &mut Candidates<D::State>, keep: Keep) {
-        let index = self.index.read();
-        self.compute_keys(&index, candidates);
-        let first_unseen = self.records.len() as Word;
-        self.drop_known(&index, candidates, first_unseen);
-        drop(index);
-
-        candidates.new.clear();
-        if !candidates.unknown.is_empty() {
-            self.add_unknown(candidates, first_unseen, keep);
-        }
-        candidates.origins.clear();
-    }
-
-    /// Looks the candidates up among the states below `first_unseen`. One that is known gets its number, and the others move to
-    /// the unknown ones.
-    fn drop_known(&self, index: &Index, candidates: &mut Candidates<D::State>, first_unseen: Word) {
-        let Candidates { states, keys, unknown, numbers, .. } = candidates;
-        self.lookup_count.fetch_add(keys.len(), Ordering::Relaxed);
-
-        numbers.clear();
-        numbers.resize(keys.len(), INITIAL);
-        for (candidate_ix, ((state, key), number)) in states.drain(..).zip(&*keys).zip(numbers).enumerate() {
-            let mut alike_count = 0;
-            match self.find(index, *key, &state, 0..first_unseen, &mut alike_count) {
-                Some(known) => *number = known,
-                None => unknown.push(Unknown { candidate_ix, state: Arc::new(state), alike_count }),
-            }
-        }
-    }
-
-    /// Numbers the candidates that a lookup has not found. They may equal each other, or a state from `first_unseen` on.
-    ///
-    /// Only one thread at a time can do this. So no state is allocated or dropped under the lock.
-    fn add_unknown(&self, candidates: &mut Candidates<D::State>, first_unseen: Word, keep: Keep) {
-        let Candidates { origins, keys, unknown, duplicates, numbers, new, .. } = candidates;
-        let mut index = self.index.upgradable_read();
-        let state_count_max = self.records.len() + unknown.len();
-        if !index.has_room_for(state_count_max) {
-            let grown = index.grown_for(state_count_max);
-            index.with_upgraded(|index| *index = grown);
-        }
-
-        for Unknown { candidate_ix, state, mut alike_count } in unknown.drain(..) {
-            let key = keys[candidate_ix];
-            if let Some(known) = self.find(&index, key, &state, first_unseen..INITIAL, &mut alike_count) {
-                numbers[candidate_ix] = known;
-                duplicates.push(state);
-            } else {
-                let number = self.add(&index, key, origins[candidate_ix], &state, self.keep_among(alike_count, keep));
-                numbers[candidate_ix] = number;
-                new.push((number, state));
-            }
-        }
-        drop(index);
-        duplicates.clear();
-
-        // Until now a sibling with the same hash could turn up, and then rebuilding could not tell the two apart.
-        if keep == Keep::Cached {
-            self.window.list_as_cached(new.iter().map(|(number, _)| *number));
-        }
     }
 
     /// For how long a new state stays, if so many others have its hash. It notes that count.
@@ -293,17 +151,11 @@ impl<D: Derivation> States<D> {
         Keep::Always
     }
 
+    /// Gives a stage the next number. The caller has the upgradable lock.
     #[inline]
-    fn add(
-        &self,
-        index: &RwLockUpgradableReadGuard<'_, Index>,
-        key: Key,
-        origin: Origin,
-        state: &Arc<D::State>,
-        keep: Keep,
-    ) -> Word {
+    fn add(&self, index: &Index, key: Key, origin: Origin, stage: &Arc<Stage>, keep: Keep) -> Word {
         self.records.add(key.hash, origin, |number| {
-            self.window.add(number, state, keep);
+            self.window.add(number, stage, keep);
             index.insert(key.tag, number);
         })
     }
@@ -314,7 +166,7 @@ impl<D: Derivation> States<D> {
         &self,
         index: &Index,
         key: Key,
-        state: &D::State,
+        state: &Stage,
         among: Range<Word>,
         alike_count: &mut usize,
     ) -> Option<Word> {
@@ -333,13 +185,13 @@ impl<D: Derivation> States<D> {
     /// Whether a state equals the one with this number, which has its hash. If not, that one stays in memory, because the
     /// hash does not identify it.
     #[inline]
-    fn confirm(&self, number: Word, state: &D::State) -> bool {
+    fn confirm(&self, number: Word, state: &Stage) -> bool {
         self.window.with(number, |known| **known == *state) == Some(true) || self.confirm_slowly(number, state)
     }
 
     /// The same if that state is dropped, or differs.
     #[inline(never)]
-    fn confirm_slowly(&self, number: Word, state: &D::State) -> bool {
+    fn confirm_slowly(&self, number: Word, state: &Stage) -> bool {
         let budget = self.lookup_count.load(Ordering::Relaxed) / LOOKUPS_PER_REBUILD;
         let known = self.in_memory(number).unwrap_or_else(|| self.rebuild(number, &self.compared_count, budget));
         let is_equal = *known == *state;
@@ -349,37 +201,24 @@ impl<D: Derivation> States<D> {
         is_equal
     }
 
-    /// Prepares the processor's cache for looking these keys up.
-    pub(super) fn prefetch_keys(&self, keys: &[Key]) {
-        let index = self.index.read();
-        keys.iter().for_each(|key| index.prefetch(key.tag));
-    }
-
     /// Prepares the processor's cache for [getting](Self::get) these states.
     pub(super) fn prefetch_states(&self, numbers: &[Word]) {
         self.window.prefetch(numbers);
     }
 
-    /// The number of a state, if that shows without rebuilding any.
-    pub(super) fn known(&self, key: Key, state: &D::State) -> Option<Word> {
-        let is_equal = |number| self.window.with(number, |known| **known == *state) == Some(true);
-        let is_it = |number| self.records.hash(number) == key.hash && (key.is_fingerprint || is_equal(number));
-        self.index.read().find(key.tag, is_it)
-    }
-
     /// Any state. It raises a [`Refusal`] if the state was dropped, and the model no longer gives it.
     #[inline]
-    pub(super) fn get(&self, number: Word) -> Arc<D::State> {
+    pub(super) fn get(&self, number: Word) -> Arc<Stage> {
         self.in_memory(number).unwrap_or_else(|| self.rebuild(number, &self.fetched_count, FREE_REBUILDS * self.len()))
     }
 
     #[inline]
-    fn in_memory(&self, number: Word) -> Option<Arc<D::State>> {
+    fn in_memory(&self, number: Word) -> Option<Arc<Stage>> {
         self.window.with(number, Arc::clone)
     }
 
     /// Computes a state from its nearest ancestor in memory. The cache grows if `count` then exceeds the `budget`.
-    fn rebuild(&self, number: Word, count: &AtomicUsize, budget: usize) -> Arc<D::State> {
+    fn rebuild(&self, number: Word, count: &AtomicUsize, budget: usize) -> Arc<Stage> {
         // A loop, because a chain of origins can have millions of states.
         let mut missing = SmallVec::<Word, 8>::new();
         let mut at = self.origin(number).from;
@@ -399,16 +238,16 @@ impl<D: Derivation> States<D> {
         }
 
         while let Some(at) = missing.pop() {
-            before = Some(self.rebuild_from(before.as_deref(), at));
+            before = Some(self.rebuild_from(before.as_ref(), at));
         }
-        self.rebuild_from(before.as_deref(), number)
+        self.rebuild_from(before.as_ref(), number)
     }
 
-    fn rebuild_from(&self, before: Option<&D::State>, number: Word) -> Arc<D::State> {
+    fn rebuild_from(&self, before: Option<&Arc<Stage>>, number: Word) -> Arc<Stage> {
         // No sibling has the same hash, or the state would have been kept.
-        let fits = |state: &D::State| self.key(state, &mut Encoder::default()).hash == self.hash(number);
+        let fits = |state: &Stage| self.derivation.key(state, &mut Encoder::default()).hash == self.hash(number);
         let state = self.derivation.derive(before, self.origin(number).step, &fits);
-        let state = Arc::new(state.unwrap_or_else(|| Refusal::of_two_results().raise()));
+        let state = state.unwrap_or_else(|| Refusal::of_two_results().raise());
 
         self.window.add(number, &state, Keep::Cached);
         self.window.list_as_cached([number].into_iter());
@@ -426,10 +265,7 @@ impl<D: Derivation> States<D> {
     }
 
     /// Frees the states on another thread. That can take a tenth of the time of their search, and need not delay its result.
-    pub(super) fn free_in_background(&mut self)
-    where
-        D::State: Send + Sync + 'static,
-    {
+    pub(super) fn free_in_background(&mut self) {
         let window = std::mem::take(&mut self.window);
         if self.len() >= FREED_IN_BACKGROUND_MIN {
             // If no thread can be started, they are freed here.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::contended::Contended;
+use crate::foreign::stage::Stage;
 use crate::store::Chunks;
 
 /// A thread that has not taken so many states may be idle. Further ones are freed at once.
@@ -17,18 +18,13 @@ const RETURNED_STATES_MAX: usize = 1 << 9;
 /// The [index](crate::parallel::thread_ix) of a thread. With more threads than it counts, some share one.
 pub(super) type Maker = u8;
 
-pub(super) struct Returns<S> {
+#[derive(Default)]
+pub(super) struct Returns {
     /// By maker.
-    states: Chunks<Contended<Mutex<Vec<Arc<S>>>>>,
+    states: Chunks<Contended<Mutex<Vec<Arc<Stage>>>>>,
 }
 
-impl<S> Default for Returns<S> {
-    fn default() -> Self {
-        Self { states: Chunks::default() }
-    }
-}
-
-impl<S> Returns<S> {
+impl Returns {
     /// The maker that this thread is.
     #[inline]
     pub(super) fn own_maker() -> Maker {
@@ -37,8 +33,8 @@ impl<S> Returns<S> {
 
     /// Frees a state, or leaves that to its maker.
     #[inline]
-    pub(super) fn free(&self, state: Arc<S>, maker: Maker) {
-        if std::mem::needs_drop::<S>() && maker != Self::own_maker() {
+    pub(super) fn free(&self, state: Arc<Stage>, maker: Maker) {
+        if maker != Self::own_maker() {
             let mut returned = self.states.cell(maker.into()).lock();
             if returned.len() < RETURNED_STATES_MAX {
                 returned.push(state);

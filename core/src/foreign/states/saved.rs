@@ -3,12 +3,11 @@
 //! The index of an action does not identify a state, because another process may list the actions in another order. The
 //! 32 bits are those of its hash. If the hash may be that of another state too, they are a hash of its `Debug` text.
 
-use std::sync::Arc;
-
-use super::{Derivation, INITIAL, Keep, Origin, States};
+use super::{INITIAL, Keep, NewStage, Origin, States};
 use crate::cancel;
 use crate::foreign::fingerprint::Encoder;
 use crate::foreign::presenter::text_of;
+use crate::foreign::stage::Stage;
 use crate::store::long_hash_of;
 use crate::system::Word;
 
@@ -26,12 +25,12 @@ struct SavedState {
     low_hash: Option<u32>,
 }
 
-pub(in crate::foreign) fn save<D: Derivation>(states: &States<D>) -> Vec<u32> {
+pub(in crate::foreign) fn save(states: &States) -> Vec<u32> {
     let has_alike = states.alike_count_max() > 1;
     let record = |number| {
         let Origin { from, step } = states.origin(number);
         match states.window.keep_of(number) {
-            Some(Keep::Always) if has_alike => [from, step, hash_of_text(&*states.get(number))],
+            Some(Keep::Always) if has_alike => [from, step, hash_of_text(&states.get(number))],
             Some(Keep::UntilExpanded) => [from, step | WAITS, states.hash(number) as u32],
             _ => [from, step, states.hash(number) as u32],
         }
@@ -39,32 +38,28 @@ pub(in crate::foreign) fn save<D: Derivation>(states: &States<D>) -> Vec<u32> {
     WITH_HASHES.into_iter().chain((0..states.len() as Word).flat_map(record)).collect()
 }
 
-fn hash_of_text(state: &dyn std::fmt::Debug) -> u32 {
-    (long_hash_of(&text_of(state)) >> u32::BITS) as u32
+fn hash_of_text(state: &Stage) -> u32 {
+    (long_hash_of(&text_of(&state)) >> u32::BITS) as u32
 }
 
 /// Rebuilds each state once, under its old number, and shows it to `visit`. Returns whether their hashes identified them.
 ///
 /// A state is dropped once its children are rebuilt. Only those stay that the search expands next: the ones that have
 /// waited, and their parents, because it repeats an unfinished level.
-pub(in crate::foreign) fn restore<D: Derivation>(
-    states: &States<D>,
-    saved: &[u32],
-    visit: impl Fn(&[(Word, Arc<D::State>)]),
-) -> Result<bool, String> {
+pub(in crate::foreign) fn restore(states: &States, saved: &[u32], visit: impl Fn(&[NewStage])) -> Result<bool, String> {
     let mut child_counts = child_counts(saved).ok_or(CHANGED)?;
 
     for (number, SavedState { origin, waits, low_hash }) in (0..).zip(read(saved)) {
         cancel::point_at(number as usize);
 
         // The model may have got its fingerprints after the checkpoint.
-        let has_hash = |state: &D::State| {
+        let has_hash = |state: &Stage| {
             let is_low_half = |hash: u64| low_hash.is_none_or(|low| low == hash as u32);
-            is_low_half(states.key(state, &mut Encoder::default()).hash) || is_low_half(long_hash_of(state))
+            is_low_half(states.derivation.key(state, &mut Encoder::default()).hash) || is_low_half(state.long_hash())
         };
-        let fits = |state: &D::State| has_hash(state) || low_hash == Some(hash_of_text(state));
+        let fits = |state: &Stage| has_hash(state) || low_hash == Some(hash_of_text(state));
         let before = (origin.from != INITIAL).then(|| states.get(origin.from));
-        let state = states.derivation.derive(before.as_deref(), origin.step, &fits).ok_or(CHANGED)?;
+        let state = states.derivation.derive(before.as_ref(), origin.step, &fits).ok_or(CHANGED)?;
 
         let keep = if origin.from == INITIAL || !has_hash(&state) {
             Keep::Always
@@ -73,7 +68,7 @@ pub(in crate::foreign) fn restore<D: Derivation>(
         } else {
             Keep::Cached
         };
-        let numbered = states.number_all(origin.from, [(origin.step, state)], keep);
+        let numbered = states.number_all(origin.from, vec![(origin.step, state)], keep);
         if numbered.numbers != [number] {
             return Err(CHANGED.to_owned());
         }

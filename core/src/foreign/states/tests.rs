@@ -1,10 +1,11 @@
 //! The numbers of states against a plain map, while states are dropped and rebuilt.
 
 use std::collections::BTreeMap;
-use std::hash::Hasher;
+use std::hash::{Hash, Hasher};
 
 use super::*;
 use crate::foreign::Fingerprint;
+use crate::store::{cast, long_hash_of};
 
 const STATE_COUNT: u64 = 6_000;
 const STEP_COUNT: u32 = 3;
@@ -30,32 +31,50 @@ impl Graph {
         State((long_hash_of(&(self.seed, state.0, step)) >> 20) % STATE_COUNT)
     }
 
-    fn successors(&self, state: State) -> Vec<(u32, State)> {
-        (0..STEP_COUNT).map(|step| (step, self.next(state, step))).collect()
+    fn successors(&self, stage: &Stage) -> Vec<State> {
+        (0..STEP_COUNT).map(|step| self.next(state_of(stage), step)).collect()
     }
 }
 
-impl Derivation for Graph {
-    type State = State;
+fn state_of(stage: &Stage) -> State {
+    *cast(stage.state())
+}
 
-    fn encode(&self, state: &State, encoder: &mut Encoder) -> Option<Range<usize>> {
-        self.has_fingerprints.then(|| encoder.append(&state.0, u64::encode))
+impl Derivation for Graph {
+    fn key(&self, stage: &Stage, encoder: &mut Encoder) -> Key {
+        if self.has_fingerprints {
+            Key::of_fingerprint(encoder.fingerprint(&state_of(stage).0, u64::encode))
+        } else {
+            Key::of_hash(stage.long_hash())
+        }
     }
 
-    fn derive(&self, before: Option<&State>, step: u32, fits: &dyn Fn(&State) -> bool) -> Option<State> {
-        Some(before.map_or(State(0), |before| self.next(*before, step))).filter(|state| fits(state))
+    fn derive(&self, before: Option<&Arc<Stage>>, step: u32, fits: &dyn Fn(&Stage) -> bool) -> Option<Arc<Stage>> {
+        Some(Stage::at(before.map_or(State(0), |before| self.next(state_of(before), step)))).filter(|stage| fits(stage))
     }
 }
 
 /// Expands states, each with another way to keep its successors and to release it. Returns each successor with its
 /// number, and whether it was new.
-fn expand(states: &States<Graph>, numbers: &[Word]) -> Vec<(State, Word, bool)> {
+fn expand(graph: &Graph, states: &States, numbers: &[Word]) -> Vec<(State, Word, bool)> {
     let mut all = Vec::new();
+    // Its index gets out of date while other threads add states.
+    let mut numbered = Candidates::new(states);
     for &number in numbers {
-        let successors = states.derivation.successors(*states.get(number));
-        let keep = if number % 5 == 0 { Keep::Cached } else { Keep::UntilExpanded };
-        let numbered = states.number_all(number, successors.clone(), keep);
-        for ((_, state), next) in successors.into_iter().zip(&numbered.numbers) {
+        let successors = graph.successors(&states.get(number));
+        numbered.clear();
+        for (step, state) in (0..).zip(&successors) {
+            let origin = Origin { from: number, step };
+            let key = graph.key(&Stage::at(*state), &mut Encoder::default());
+            if number % 3 == 0 {
+                numbered.push(origin, key, Stage::at(*state));
+            } else {
+                numbered.push_state(origin, key, *state);
+            }
+        }
+
+        numbered.number(if number % 5 == 0 { Keep::Cached } else { Keep::UntilExpanded });
+        for (state, next) in successors.into_iter().zip(&numbered.numbers) {
             all.push((state, *next, numbered.new.iter().any(|(new, _)| new == next)));
         }
 
@@ -69,15 +88,16 @@ fn expand(states: &States<Graph>, numbers: &[Word]) -> Vec<(State, Word, bool)> 
 }
 
 fn search(seed: u64, has_fingerprints: bool, thread_count: usize) {
-    let states = States::new(Graph { seed, has_fingerprints });
-    states.number_all(INITIAL, vec![(0, State(0))], Keep::UntilExpanded);
+    let graph = Arc::new(Graph { seed, has_fingerprints });
+    let states = States::new(graph.clone());
+    states.number_all(INITIAL, vec![(0, Stage::at(State(0)))], Keep::UntilExpanded);
 
     let mut numbers = BTreeMap::from([(0, 0)]);
     let mut level = vec![0];
     while !level.is_empty() {
         let found: Vec<_> = std::thread::scope(|scope| {
             let shares = level.chunks(level.len().div_ceil(thread_count));
-            let threads = Vec::from_iter(shares.map(|share| scope.spawn(|| expand(&states, share))));
+            let threads = Vec::from_iter(shares.map(|share| scope.spawn(|| expand(&graph, &states, share))));
             threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
         });
 
@@ -98,7 +118,7 @@ fn search(seed: u64, has_fingerprints: bool, thread_count: usize) {
     );
 
     for (state, number) in numbers {
-        assert_eq!(*states.get(number), State(state), "seed {seed}");
+        assert_eq!(state_of(&states.get(number)), State(state), "seed {seed}");
     }
 }
 

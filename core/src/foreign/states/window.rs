@@ -10,11 +10,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
-use prefetch_index::prefetch_index;
 use smallvec::SmallVec;
 
 use super::contended::Contended;
 use super::returns::{Maker, Returns};
+use crate::foreign::stage::Stage;
 use crate::store::Chunks;
 use crate::system::Word;
 
@@ -32,34 +32,23 @@ const PAGE_STATES: usize = 64;
 /// A replay or a walk finds its last states among so many.
 const CACHED_STATES_MIN: usize = 256;
 
-struct Page<S> {
-    cells: [Option<Arc<S>>; PAGE_STATES],
+struct Page {
+    cells: [Option<Arc<Stage>>; PAGE_STATES],
     /// These two are by cell, and mean nothing for an empty one.
     keeps: [Keep; PAGE_STATES],
     makers: [Maker; PAGE_STATES],
     state_count: usize,
 }
 
-pub(super) struct Window<S> {
-    pages: Chunks<Mutex<Option<Box<Page<S>>>>>,
+#[derive(Default)]
+pub(super) struct Window {
+    pages: Chunks<Mutex<Option<Box<Page>>>>,
     page_count: Contended<AtomicUsize>,
     /// The cached states, oldest first. Some of them may be gone, or pinned by now.
     cached: Contended<Mutex<VecDeque<Word>>>,
     /// How many states the cache has room for beyond the minimum.
     growth: AtomicUsize,
-    returns: Returns<S>,
-}
-
-impl<S> Default for Window<S> {
-    fn default() -> Self {
-        Self {
-            pages: Chunks::default(),
-            page_count: Contended::default(),
-            cached: Contended::default(),
-            growth: 0.into(),
-            returns: Returns::default(),
-        }
-    }
+    returns: Returns,
 }
 
 /// The index of a state's page, and its place there.
@@ -75,10 +64,10 @@ fn by_page(numbers: &[Word]) -> impl Iterator<Item = (usize, impl Iterator<Item 
     runs.map(|run| (position(run[0]).0, run.iter().map(|number| position(*number).1)))
 }
 
-impl<S> Window<S> {
+impl Window {
     /// Looks at a state, if it is in memory.
     #[inline]
-    pub(super) fn with<T>(&self, number: Word, look: impl FnOnce(&Arc<S>) -> T) -> Option<T> {
+    pub(super) fn with<T>(&self, number: Word, look: impl FnOnce(&Arc<Stage>) -> T) -> Option<T> {
         let (page_ix, place) = position(number);
         self.pages.get(page_ix)?.lock().as_ref()?.cells[place].as_ref().map(look)
     }
@@ -87,9 +76,7 @@ impl<S> Window<S> {
     pub(super) fn prefetch(&self, numbers: &[Word]) {
         for (page_ix, places) in by_page(numbers) {
             if let Some(page) = self.pages.cell(page_ix).lock().as_ref() {
-                for state in places.filter_map(|place| page.cells[place].as_deref()) {
-                    prefetch_index(std::slice::from_ref(state), 0);
-                }
+                places.filter_map(|place| page.cells[place].as_ref()).for_each(Stage::prefetch);
             }
         }
     }
@@ -103,7 +90,7 @@ impl<S> Window<S> {
 
     /// Adds a state, or lets it stay longer. A cached one stays until it is [listed](Self::list_as_cached).
     #[inline]
-    pub(super) fn add(&self, number: Word, state: &Arc<S>, keep: Keep) {
+    pub(super) fn add(&self, number: Word, state: &Arc<Stage>, keep: Keep) {
         let (page_ix, place) = position(number);
         let mut page = self.pages.cell(page_ix).lock();
         let page = page.get_or_insert_with(|| self.new_page());
@@ -113,13 +100,13 @@ impl<S> Window<S> {
         } else {
             page.cells[place] = Some(Arc::clone(state));
             page.keeps[place] = keep;
-            page.makers[place] = Returns::<S>::own_maker();
+            page.makers[place] = Returns::own_maker();
             page.state_count += 1;
         }
     }
 
     #[cold]
-    fn new_page(&self) -> Box<Page<S>> {
+    fn new_page(&self) -> Box<Page> {
         self.page_count.fetch_add(1, Ordering::Relaxed);
         Box::new(Page {
             cells: [const { None }; PAGE_STATES],
@@ -170,7 +157,7 @@ impl<S> Window<S> {
     fn remove(&self, numbers: &[Word], keep_max: Keep) {
         self.returns.free_returned();
 
-        let mut removed = SmallVec::<(Arc<S>, Maker), PAGE_STATES>::new();
+        let mut removed = SmallVec::<(Arc<Stage>, Maker), PAGE_STATES>::new();
         for (page_ix, places) in by_page(numbers) {
             let mut locked = self.pages.cell(page_ix).lock();
             let Some(page) = locked.as_mut() else { continue };
@@ -194,7 +181,7 @@ impl<S> Window<S> {
 
     /// Its size in bytes, without the states.
     pub(super) fn bytes(&self) -> usize {
-        let page_bytes = self.page_count.load(Ordering::Relaxed) * size_of::<Page<S>>();
+        let page_bytes = self.page_count.load(Ordering::Relaxed) * size_of::<Page>();
         self.pages.bytes() + page_bytes + self.cached.lock().capacity() * size_of::<Word>()
     }
 }
