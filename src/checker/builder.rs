@@ -10,7 +10,7 @@ use std::time::Duration;
 use quorate_core::auto::Accepted;
 use quorate_core::cluster::Entry;
 use quorate_core::foreign::{
-    ActorEntry, Boundary, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Encode,
+    ActorEntry, Boundary, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Encoding,
     Fingerprint, Helper, Route, SharedActor, SharedHistory,
 };
 use quorate_core::model::{ParamValue, Params};
@@ -57,7 +57,7 @@ pub struct QuorateBuilder<M: Model> {
     options: CheckOptions,
     visitor: Option<Visitor<M>>,
     fairness: Option<Level>,
-    fingerprint: Option<Encode<M::State>>,
+    fingerprint: Option<Encoding<M::State>>,
     allows_incomplete: bool,
     reads: DeclaredReads,
     accepted: Accepted,
@@ -124,7 +124,7 @@ impl<M: Model> QuorateBuilder<M> {
     where
         M::State: Fingerprint,
     {
-        Self { fingerprint: Some(Fingerprint::encode), ..self }
+        Self { fingerprint: Some(Encoding::default()), ..self }
     }
 }
 

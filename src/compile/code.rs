@@ -101,22 +101,17 @@ impl Code {
         needs_original: bool,
         tools: &mut Tools<'_>,
     ) -> Result<Result<Built, NeedsCargo>, BuildError> {
-        let compiler;
+        let mut compiler = None;
         let mut recipe = match self {
             Self::Crate(package) => {
-                compiler = tools.compiler_version(&package.folder)?;
-                let host = compiler.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
+                let version = compiler.insert(tools.compiler_version(&package.folder)?);
+                let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
                 match Recipe::of_package(package, tools.variables, host) {
                     Ok(recipe) => recipe,
                     Err(reason) => return Ok(Err(reason)),
                 }
             }
-            Self::File(file) => {
-                // The compiler cannot start in a folder that is missing, so that error comes first.
-                let recipe = Recipe::of_file(file)?;
-                compiler = tools.compiler_version(self.folder())?;
-                recipe
-            }
+            Self::File(file) => Recipe::of_file(file)?,
         };
 
         // Each of the two programs has its own place in the cache, because commands for both may run at once.
@@ -129,8 +124,7 @@ impl Code {
             }
         }
 
-        let sources =
-            Sources { recipe: &recipe, folder: self.folder(), likely: self.likely_sources(), compiler: &compiler };
+        let sources = Sources { recipe: &recipe, folder: self.folder(), likely: self.likely_sources(), compiler };
         let built = direct::build(&sources, &key, tools)?;
 
         // This comes after the build, so that a `main` with a slip gets the compiler's error.

@@ -41,7 +41,7 @@ pub(crate) struct Built {
 #[derive(Serialize, Deserialize)]
 struct ModelRecord {
     time_of_command: Option<SystemTime>,
-    /// A hash of the recipe, the compiler's version and the user's flags.
+    /// A hash of the recipe, a crate's compiler, and the user's flags.
     settings: String,
     inputs: Inputs,
 }
@@ -53,8 +53,9 @@ pub(super) struct Sources<'a> {
     pub(super) folder: &'a Path,
     /// The files that it will probably read.
     pub(super) likely: Vec<PathBuf>,
-    /// Its version and its platform.
-    pub(super) compiler: &'a str,
+    /// The compiler's version and platform, if the program depends on them. A crate chooses its toolchain, and a file does
+    /// not. Asking takes longer than a small check.
+    pub(super) compiler: Option<String>,
 }
 
 /// Builds the code. Builds with one `key` replace each other, and reuse what an edit has not changed.
@@ -62,7 +63,7 @@ pub(super) fn build(sources: &Sources<'_>, key: &str, tools: &mut Tools<'_>) -> 
     let Sources { recipe, folder, compiler, .. } = sources;
     let cache = BuildFolder::lock(MODELS, key, tools)?;
     let program = cache.path.join("program").with_extension(std::env::consts::EXE_EXTENSION);
-    let settings = digest(format!("{recipe:?} {compiler} {:?}", tools.variable("RUSTFLAGS")).as_bytes());
+    let settings = digest(format!("{recipe:?} {compiler:?} {:?}", tools.variable("RUSTFLAGS")).as_bytes());
 
     let is_current = |record: &ModelRecord| {
         record.time_of_command == time_of_command()
@@ -97,7 +98,8 @@ fn compile(
     tools: &mut Tools<'_>,
 ) -> Result<Inputs, BuildError> {
     let Sources { recipe, folder, compiler, likely } = sources;
-    let mut engine = Engine::find(recipe.origin.as_ref(), folder, compiler, tools)?;
+    let compiler = compiler.clone().map_or_else(|| tools.compiler_version(folder), Ok)?;
+    let mut engine = Engine::find(recipe.origin.as_ref(), folder, &compiler, tools)?;
     cache.begin_build()?;
     let before = Before::of(folder, earlier.into_iter().chain(likely.iter().cloned()), cache.now()?);
 

@@ -30,6 +30,6 @@ pub use self::actors::{SharedActor, SharedHistory};
 pub use self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor};
 pub use self::clustered::{ActorEntry, Boundary, ClusteredModel, DeclaredReads};
 pub use self::design::{Design, DesignEntry, DesignModel, Fair, Truth};
-pub use self::fingerprint::{Encode, Encoder, Fingerprint};
+pub use self::fingerprint::{Encoder, Encoding, Fingerprint, Room, Width};
 pub use self::replay::Replay;
 pub use self::route::Route;

@@ -8,7 +8,7 @@ use stateright::{CheckerVisitor, Model};
 use super::actors::{ActorSpace, Actors, ErasedActors, SharedActor, SharedHistory, environment};
 use super::check::{self, Ask, CheckFailure, Checkable, Conclusion, Help, Helper, ModelRun, Monitor, TypedSpace};
 use super::design::PlainSpace;
-use super::fingerprint::Encode;
+use super::fingerprint::Encoding;
 use super::presenter::{OneNode, Presenter};
 use super::replay::Replay;
 use crate::model::Environment;
@@ -24,7 +24,7 @@ pub struct Route<M: Model> {
     model: Arc<M>,
     actor_space: Option<NewSpace<M>>,
     presenter: Arc<dyn Presenter<M>>,
-    fingerprint: Option<Encode<M::State>>,
+    fingerprint: Option<Encoding<M::State>>,
     environment: Option<Environment>,
     fairness: Level,
     helper: Option<Box<Helper>>,
@@ -47,7 +47,7 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
 
 impl<M: Checkable> Route<M> {
     /// The route for any model.
-    pub fn plain(model: M, fingerprint: Option<Encode<M::State>>) -> Self {
+    pub fn plain(model: M, fingerprint: Option<Encoding<M::State>>) -> Self {
         let (presenter, fairness): (Arc<dyn Presenter<M>>, _) = match ErasedActors::of::<M>() {
             Some(actors) => (Arc::new(actors), FAIRNESS_OF_ACTORS),
             // Any action may stand for a fault, so none has a claim to be taken.

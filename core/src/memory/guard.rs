@@ -6,7 +6,7 @@
 use std::time::Instant;
 
 use super::processes::{lacks_addresses, own_bytes};
-use super::{Ceiling, SAMPLE_INTERVAL};
+use super::{Ceiling, SAMPLE_INTERVAL, lifetime_of_sample};
 use crate::cancel;
 
 /// Work may grow by so much in a process that is already too large. So a search that has filled the memory can still
@@ -16,7 +16,8 @@ const EXCESS_BYTES_MAX: u64 = 8 << 20;
 /// Watches one loop.
 #[derive(Default)]
 pub(crate) struct GrowthGuard {
-    sampled: Option<Instant>,
+    /// When the next sample is taken.
+    due: Option<Instant>,
     /// The size of the process at the first of the latest samples that were all too large.
     first_excess_bytes: Option<u64>,
 }
@@ -25,12 +26,16 @@ impl GrowthGuard {
     /// Cancels the work if the process keeps growing beyond the [`Ceiling`]. Most calls only read the clock.
     pub(crate) fn poll(&mut self) {
         let now = Instant::now();
-        if now - *self.sampled.get_or_insert(now) < 2 * SAMPLE_INTERVAL {
+        if now < *self.due.get_or_insert(now + 2 * SAMPLE_INTERVAL) {
             return;
         }
-        self.sampled = Some(now);
 
-        let Some(size) = excessive_size() else {
+        let size_max = Ceiling::total_bytes().map(|_| Ceiling::bounds().with_reserve_bytes);
+        let size = size_max.and_then(|_| own_bytes());
+        let spare_bytes = size_max.unwrap_or(u128::MAX).saturating_sub(size.unwrap_or(0).into());
+        self.due = Some(now + 2 * lifetime_of_sample(spare_bytes));
+
+        let Some(size) = size.filter(|_| spare_bytes == 0 || lacks_addresses()) else {
             self.first_excess_bytes = None;
             return;
         };
@@ -39,10 +44,4 @@ impl GrowthGuard {
             cancel::for_lack_of_memory();
         }
     }
-}
-
-/// The size of the process, if that is more than the ceilings allow.
-fn excessive_size() -> Option<u64> {
-    Ceiling::total_bytes()?;
-    own_bytes().filter(|size| u128::from(*size) > Ceiling::bounds().with_reserve_bytes || lacks_addresses())
 }

@@ -23,6 +23,9 @@ use self::processes::{children_bytes, code_bytes, lacks_addresses, own_bytes};
 const LIMIT_BYTES_MIN: u64 = 16 << 20;
 /// Reading the size of the process takes some ten microseconds.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(2);
+/// No process grows by so much in one interval.
+const GROWTH_BYTES_PER_INTERVAL_MAX: u128 = 256 << 20;
+const INTERVALS_PER_SAMPLE_MAX: u128 = 16;
 
 /// The sum of the limits of all meters. No limit counts as `u64::MAX`.
 static RESERVED_BYTES: Mutex<u128> = Mutex::new(0);
@@ -229,6 +232,8 @@ pub struct Meter {
 #[derive(Debug)]
 struct Sample {
     taken: Instant,
+    /// For how long it counts.
+    lifetime: Duration,
     /// The largest sum of limits so far. The allocator may keep the memory of a search that has ended.
     allowed_bytes: u128,
     /// The growth that was free for reuse when a search last ended.
@@ -253,6 +258,7 @@ impl Meter {
         *reserved += u128::from(limit_bytes);
         let sample = Sample {
             taken: Instant::now(),
+            lifetime: SAMPLE_INTERVAL,
             allowed_bytes: *reserved,
             kept_bytes: 0,
             excess_bytes: 0,
@@ -271,7 +277,7 @@ impl Meter {
         let mut sample = lock(&self.sample);
         sample.kept_bytes = self.start.grown_bytes();
         sample.excess_bytes = 0;
-        sample.taken = sample.taken.checked_sub(SAMPLE_INTERVAL).unwrap_or(sample.taken);
+        sample.lifetime = Duration::ZERO;
     }
 
     pub(crate) fn is_half_used(&self) -> bool {
@@ -297,7 +303,7 @@ impl Meter {
     fn sampled(&self) -> Option<MutexGuard<'_, Sample>> {
         let start = self.start.0?;
         let mut sample = lock(&self.sample);
-        if sample.taken.elapsed() < SAMPLE_INTERVAL {
+        if sample.taken.elapsed() < sample.lifetime {
             return Some(sample);
         }
         let allowed_bytes = sample.allowed_bytes.max(*lock(&RESERVED_BYTES));
@@ -317,9 +323,19 @@ impl Meter {
         let excess_bytes = if is_exhausted { size - size_max } else { 0 };
         let room_bytes = bounds.with_reserve_bytes.max((start + SLACK_BYTES).into()).saturating_sub(size);
         SHORTAGE_COUNT.fetch_add(is_exhausted.into(), Ordering::Relaxed);
-        *sample = Sample { taken: Instant::now(), allowed_bytes, excess_bytes, room_bytes, ..*sample };
+        let lifetime = lifetime_of_sample(size_max.saturating_sub(size));
+        *sample = Sample { taken: Instant::now(), lifetime, allowed_bytes, excess_bytes, room_bytes, ..*sample };
         Some(sample)
     }
+}
+
+/// For how long a sample of the size counts, if the process may still grow by so much. A sample in each interval would take
+/// a fortieth of a search's time.
+fn lifetime_of_sample(spare_bytes: u128) -> Duration {
+    if processes::has_address_limit() {
+        return SAMPLE_INTERVAL;
+    }
+    SAMPLE_INTERVAL * (spare_bytes / GROWTH_BYTES_PER_INTERVAL_MAX).clamp(1, INTERVALS_PER_SAMPLE_MAX) as u32
 }
 
 /// The size of the process and its children. If that is above `size_max`, spare children end first.

@@ -138,11 +138,17 @@ pub(super) fn code_bytes() -> u64 {
     status_bytes("self", "RssFile:").unwrap_or_default()
 }
 
+static ADDRESS_LIMIT_BYTES: LazyLock<Option<u64>> = LazyLock::new(address_limit_bytes);
+
+/// Whether `ulimit -v` is set.
+pub(super) fn has_address_limit() -> bool {
+    ADDRESS_LIMIT_BYTES.is_some()
+}
+
 /// Whether the process is close to `ulimit -v`, at which an allocation aborts it. Its memory does not predict that, because
 /// each thread may reserve many addresses.
 pub(super) fn lacks_addresses() -> bool {
-    static LIMIT_BYTES: LazyLock<Option<u64>> = LazyLock::new(address_limit_bytes);
-    let Some(limit_bytes) = *LIMIT_BYTES else { return false };
+    let Some(limit_bytes) = *ADDRESS_LIMIT_BYTES else { return false };
 
     let [mapped, writable, used] =
         ["VmSize:", "VmData:", "RssAnon:"].map(|key| status_bytes("self", key).unwrap_or_default());

@@ -4,7 +4,7 @@ pub mod testing;
 
 /// For the code that the macros generate.
 pub mod macros {
-    pub use quorate_core::foreign::{Encoder, adapted};
+    pub use quorate_core::foreign::{Encoder, Room, Width, adapted};
     pub use quorate_core::model::StepCondition;
     pub use quorate_core::system::{PropertyCard, PropertyKind};
 

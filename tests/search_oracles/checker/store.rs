@@ -194,6 +194,30 @@ enum Tree<T> {
     Lists { left: Vec<Option<T>>, right: Vec<Option<T>> },
     Map(HashMap<u8, i16>),
     Pair(Box<[Tree<T>; 2]>),
+    Cells(Cell, Vec<Cell>),
+}
+
+/// All its encodings have one length.
+#[derive(Clone, Debug, PartialEq, Fingerprint)]
+enum Cell {
+    Free,
+    Byte(i8),
+    Owned { flag: Option<bool>, owners: [(u8, Option<u8>); 2] },
+}
+
+impl Cell {
+    /// Most bytes are 0, like the padding.
+    fn drawn(dice: &mut Dice) -> Self {
+        let byte = |dice: &mut Dice| u8::from(dice.below(4) == 0);
+        let option = |dice: &mut Dice| (byte(dice) == 1).then(|| byte(dice));
+        match dice.below(3) {
+            0 => Self::Free,
+            1 => Self::Byte(-byte(dice).cast_signed()),
+            _ => {
+                Self::Owned { flag: option(dice).map(|it| it == 1), owners: [0, 1].map(|_| (byte(dice), option(dice))) }
+            }
+        }
+    }
 }
 
 impl Tree<u32> {
@@ -202,12 +226,13 @@ impl Tree<u32> {
         let number = |dice: &mut Dice| [0, 1, 254, 255, 256][usize::from(dice.below(5))];
         let list =
             |dice: &mut Dice| Vec::from_iter((0..dice.below(3)).map(|_| (dice.below(2) > 0).then(|| number(dice))));
-        match dice.below(5 + u8::from(depth > 0)) {
+        match dice.below(6 + u8::from(depth > 0)) {
             0 => Self::Empty,
             1 => Self::Leaf(number(dice)),
             2 => Self::Text("\0".repeat(dice.below(3).into()), "\0".repeat(dice.below(3).into())),
             3 => Self::Lists { left: list(dice), right: list(dice) },
             4 => Self::Map((0..dice.below(4)).map(|_| (dice.below(3), i16::from(dice.below(2)) - 1)).collect()),
+            5 => Self::Cells(Cell::drawn(dice), (0..dice.below(2)).map(|_| Cell::drawn(dice)).collect()),
             _ => Self::Pair(Box::new([Self::drawn(dice, depth - 1), Self::drawn(dice, depth - 1)])),
         }
     }
@@ -217,8 +242,9 @@ impl Tree<u32> {
 fn values_have_the_same_fingerprint_exactly_if_they_are_equal() {
     let mut dice = Dice::of(first_seed());
     let trees = Vec::from_iter((0..1_000).map(|_| Tree::drawn(&mut dice, 2)));
-    let fingerprints =
-        Vec::from_iter(trees.iter().map(|tree| Encoder::default().fingerprint(tree, Fingerprint::encode)));
+    // One buffer, so that each encoding finds the bytes of earlier ones.
+    let mut encoder = Encoder::default();
+    let fingerprints = Vec::from_iter(trees.iter().map(|tree| encoder.fingerprint(tree, Fingerprint::encode)));
 
     for (one, other) in (0..trees.len()).flat_map(|one| (0..one).map(move |other| (one, other))) {
         let are_equal = trees[one] == trees[other];

@@ -5,7 +5,9 @@
 //!
 //! 1. `next_state` computes a group of successors.
 //! 2. Their keys are computed, and the processor starts to fetch their buckets of the index.
-//! 3. After the next group is computed, those buckets have arrived, and the first group is looked up.
+//! 3. One group later the buckets have arrived. They give a guess at each number, and the processor starts to fetch the
+//!    record or the state that confirms it.
+//! 4. Another group later, each successor is either confirmed and dropped, or kept.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -16,9 +18,9 @@ use std::sync::Arc;
 use stateright::Model;
 
 use super::derived::Derived;
-use crate::foreign::fingerprint::{Encode, Encoder};
+use crate::foreign::fingerprint::{Encoder, Encoding};
 use crate::foreign::stage::{Stage, State};
-use crate::foreign::states::{Candidates, Key, Origin};
+use crate::foreign::states::{Candidates, Guess, Key, Origin};
 use crate::store::cast;
 use crate::system::Word;
 
@@ -47,7 +49,7 @@ pub(super) enum Pause {
 }
 
 /// The actions of one state that are not taken yet. Each method that gets a state needs the one that was listed.
-pub(super) trait Actions {
+pub(super) trait Actions<'a> {
     /// Replaces the actions by those of a state.
     fn list(&mut self, state: &dyn State);
 
@@ -64,7 +66,7 @@ pub(super) trait Actions {
 
     /// Takes actions of the state with the number `from`. Their results become candidates, in their order, but may wait
     /// until a [`flush`](Self::flush).
-    fn offer(&mut self, state: &dyn State, from: Word, candidates: &mut Candidates<'_>) -> Pause;
+    fn offer(&mut self, state: &dyn State, from: Word, candidates: &mut Candidates<'a>) -> Pause;
 
     /// The method of the model in which [`offer`](Self::offer) has panicked. `None` if that was other code.
     fn failed_method(&mut self) -> Option<&'static str>;
@@ -73,22 +75,30 @@ pub(super) trait Actions {
     fn waiting_count(&self) -> usize;
 
     /// Makes them candidates.
-    fn flush(&mut self, candidates: &mut Candidates<'_>);
+    fn flush(&mut self, candidates: &mut Candidates<'a>);
+}
+
+/// A successor in the pipeline.
+struct Waiting<'a, S> {
+    state: S,
+    origin: Origin,
+    /// These two mean nothing before their steps.
+    key: Key,
+    guess: Option<Guess<'a>>,
 }
 
 /// The [`Actions`] of a model.
 pub(super) struct ModelActions<'a, M: Model> {
     model: &'a M,
-    encode: Option<Encode<M::State>>,
+    encoding: Option<Encoding<M::State>>,
     /// In reverse order.
     actions: Vec<M::Action>,
     listed_count: usize,
     running_method: Option<&'static str>,
-    /// The group in step 1 of the pipeline.
-    computed: Vec<(Origin, M::State)>,
-    /// The group before it, and its keys.
-    keyed: Vec<(Origin, M::State)>,
-    keys: Vec<Key>,
+    /// The groups in the first three steps of the pipeline.
+    computed: Vec<Waiting<'a, M::State>>,
+    keyed: Vec<Waiting<'a, M::State>>,
+    guessed: Vec<Waiting<'a, M::State>>,
     encoder: Encoder,
     encodings: Vec<Range<usize>>,
 }
@@ -98,16 +108,16 @@ impl<'a, M: Model<State: State + PartialEq + Hash>> ModelActions<'a, M> {
     /// One larger state takes long enough. And an allocator is fastest if a known state is freed before many others are made.
     const GROUP_STATES: usize = if Self::HAS_SMALL_STATES { SMALL_STATES_PER_GROUP } else { 1 };
 
-    pub(super) fn new(model: &'a M, encode: Option<Encode<M::State>>) -> Self {
+    pub(super) fn new(model: &'a M, encoding: Option<Encoding<M::State>>) -> Self {
         Self {
             model,
-            encode,
+            encoding,
             actions: Vec::with_capacity(USUAL_ACTIONS),
             listed_count: 0,
             running_method: None,
             computed: Vec::new(),
             keyed: Vec::new(),
-            keys: Vec::new(),
+            guessed: Vec::new(),
             encoder: Encoder::default(),
             encodings: Vec::new(),
         }
@@ -115,33 +125,40 @@ impl<'a, M: Model<State: State + PartialEq + Hash>> ModelActions<'a, M> {
 
     /// Moves each group one step along the pipeline.
     #[inline(never)]
-    fn advance(&mut self, candidates: &mut Candidates<'_>) {
-        for ((origin, state), key) in self.keyed.drain(..).zip(&self.keys) {
-            candidates.push_state(origin, *key, state);
+    fn advance(&mut self, candidates: &mut Candidates<'a>) {
+        for Waiting { state, origin, key, guess } in self.guessed.drain(..) {
+            candidates.push_state(origin, key, guess, state);
         }
+        for waiting in &mut self.keyed {
+            waiting.guess = candidates.guess(waiting.key);
+        }
+        self.compute_keys(candidates);
 
-        std::mem::swap(&mut self.computed, &mut self.keyed);
-        self.compute_keys();
-        self.keys.iter().for_each(|key| candidates.prefetch(*key));
+        std::mem::swap(&mut self.guessed, &mut self.keyed);
+        std::mem::swap(&mut self.keyed, &mut self.computed);
     }
 
     #[inline(always)]
-    fn compute_keys(&mut self) {
-        self.keys.clear();
-        let states = self.keyed.iter().map(|(_, state)| state);
-        let Some(encode) = self.encode else {
-            return self.keys.extend(states.map(|state| Key::of_hash(Stage::long_hash_at(state))));
+    fn compute_keys(&mut self, candidates: &Candidates<'a>) {
+        let Some(Encoding { encode, .. }) = self.encoding else {
+            for waiting in &mut self.computed {
+                waiting.key = Key::of_hash(Stage::long_hash_at(&waiting.state));
+                candidates.prefetch(waiting.key);
+            }
+            return;
         };
 
         // All are encoded before the first is hashed. Reading bytes that were just written stalls the processor.
         self.encoder.clear();
-        self.encodings.extend(states.map(|state| self.encoder.append(state, encode)));
-        let fingerprints = self.encodings.drain(..).map(|encoding| self.encoder.fingerprint_at(encoding));
-        self.keys.extend(fingerprints.map(Key::of_fingerprint));
+        self.encodings.extend(self.computed.iter().map(|waiting| self.encoder.append(&waiting.state, encode)));
+        for (waiting, encoding) in self.computed.iter_mut().zip(self.encodings.drain(..)) {
+            waiting.key = Key::of_fingerprint(self.encoder.fingerprint_at(encoding));
+            candidates.prefetch(waiting.key);
+        }
     }
 }
 
-impl<M: Model<State: State + PartialEq + Hash, Action: Action>> Actions for ModelActions<'_, M> {
+impl<'a, M: Model<State: State + PartialEq + Hash, Action: Action>> Actions<'a> for ModelActions<'a, M> {
     fn list(&mut self, state: &dyn State) {
         self.actions.clear();
         self.model.actions(cast(state), &mut self.actions);
@@ -166,7 +183,7 @@ impl<M: Model<State: State + PartialEq + Hash, Action: Action>> Actions for Mode
         self.model.next_state(cast(state), self.actions.pop()?).map(Stage::at)
     }
 
-    fn offer(&mut self, state: &dyn State, from: Word, candidates: &mut Candidates<'_>) -> Pause {
+    fn offer(&mut self, state: &dyn State, from: Word, candidates: &mut Candidates<'a>) -> Pause {
         let state = cast::<M::State>(state);
         while let Some(action) = self.actions.pop() {
             let action_ix = self.taken_count() - 1;
@@ -180,7 +197,8 @@ impl<M: Model<State: State + PartialEq + Hash, Action: Action>> Actions for Mode
                     return Pause::Outside(Stage::at(next));
                 }
 
-                self.computed.push((Origin { from, step: Derived::Step(action_ix).encode() }, next));
+                let origin = Origin { from, step: Derived::Step(action_ix).encode() };
+                self.computed.push(Waiting { state: next, origin, key: Key::of_hash(0), guess: None });
                 if self.computed.len() == Self::GROUP_STATES {
                     self.advance(candidates);
                 }
@@ -199,10 +217,10 @@ impl<M: Model<State: State + PartialEq + Hash, Action: Action>> Actions for Mode
     }
 
     fn waiting_count(&self) -> usize {
-        self.computed.len() + self.keyed.len()
+        self.computed.len() + self.keyed.len() + self.guessed.len()
     }
 
-    fn flush(&mut self, candidates: &mut Candidates<'_>) {
+    fn flush(&mut self, candidates: &mut Candidates<'a>) {
         while self.waiting_count() > 0 {
             self.advance(candidates);
         }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use stateright::Model;
 
 use super::actions::{Actions, ModelActions};
-use crate::foreign::fingerprint::{Encode, Encoder};
+use crate::foreign::fingerprint::{Encoder, Encoding};
 use crate::foreign::stage::{Stage, State};
 use crate::running::attempt;
 use crate::store::cast;
@@ -33,12 +33,15 @@ pub(super) trait Code: Any + Send + Sync {
     fn within_boundary(&self, state: &dyn State) -> bool;
 
     /// An empty list of actions.
-    fn actions(&self) -> Box<dyn Actions + '_>;
+    fn actions(&self) -> Box<dyn Actions<'_> + '_>;
 
     fn has_fingerprints(&self) -> bool;
 
     /// `None` if the model has no fingerprints. The `encoder` is only a buffer.
     fn fingerprint(&self, state: &dyn State, encoder: &mut Encoder) -> Option<u128>;
+
+    /// Starts to bring the heap memory of these states into the processor's cache, if the model has fingerprints.
+    fn prefetch(&self, stages: &[Option<Arc<Stage>>]);
 
     /// Whether a state owns heap memory.
     fn has_heap_states(&self) -> bool;
@@ -47,7 +50,7 @@ pub(super) trait Code: Any + Send + Sync {
 /// The [`Code`] of a model.
 pub(super) struct ModelCode<M: Model> {
     pub(super) model: Arc<M>,
-    pub(super) encode: Option<Encode<M::State>>,
+    pub(super) encoding: Option<Encoding<M::State>>,
 }
 
 impl<M: DesignModel> ModelCode<M> {
@@ -67,16 +70,22 @@ impl<M: DesignModel> Code for ModelCode<M> {
         self.model.within_boundary(cast(state))
     }
 
-    fn actions(&self) -> Box<dyn Actions + '_> {
-        Box::new(ModelActions::new(&*self.model, self.encode))
+    fn actions(&self) -> Box<dyn Actions<'_> + '_> {
+        Box::new(ModelActions::new(&*self.model, self.encoding))
     }
 
     fn has_fingerprints(&self) -> bool {
-        self.encode.is_some()
+        self.encoding.is_some()
     }
 
     fn fingerprint(&self, state: &dyn State, encoder: &mut Encoder) -> Option<u128> {
-        Some(encoder.fingerprint(cast(state), self.encode?))
+        Some(encoder.fingerprint(cast(state), self.encoding?.encode))
+    }
+
+    fn prefetch(&self, stages: &[Option<Arc<Stage>>]) {
+        if let Some(Encoding { prefetch, .. }) = self.encoding.filter(|_| self.has_heap_states()) {
+            stages.iter().flatten().for_each(|stage| prefetch(cast(stage.state())));
+        }
     }
 
     fn has_heap_states(&self) -> bool {

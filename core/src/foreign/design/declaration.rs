@@ -10,7 +10,7 @@ use super::code::{Code, DesignModel, ModelCode};
 use super::properties::{Claim, Condition, OfState, Reason};
 use super::truth::Truth;
 use crate::foreign::cards::kind_of;
-use crate::foreign::fingerprint::{Encode, Fingerprint};
+use crate::foreign::fingerprint::{Encoding, Fingerprint};
 use crate::foreign::presenter::text_of;
 use crate::foreign::stage::{Stage, State};
 use crate::running::attempt;
@@ -57,7 +57,7 @@ type FairnessOf = Box<dyn Fn(&dyn Action) -> Fair + Send + Sync>;
 #[must_use = "a design checks nothing until it is given to `model_entry`"]
 pub struct Design<M: Model> {
     model: M,
-    encode: Option<Encode<M::State>>,
+    encoding: Option<Encoding<M::State>>,
     declaration: Declaration,
 }
 
@@ -110,7 +110,7 @@ impl<M: DesignModel> Design<M> {
         let own = model.properties();
         let fairness = DeclaredFairness::OfEachAction(Level::Progress);
         let declaration = Declaration { claims: Vec::new(), representative: None, fairness };
-        let mut design = Self { model, encode: None, declaration };
+        let mut design = Self { model, encoding: None, declaration };
         for property in own {
             design = design.about_states(property.name, kind_of(&property.expectation), property.condition);
         }
@@ -222,12 +222,12 @@ impl<M: DesignModel> Design<M> {
     where
         M::State: Fingerprint,
     {
-        self.with_fingerprint(Some(Fingerprint::encode))
+        self.with_fingerprint(Some(Encoding::default()))
     }
 
     #[doc(hidden)]
-    pub fn with_fingerprint(self, fingerprint: Option<Encode<M::State>>) -> Self {
-        Self { encode: fingerprint, ..self }
+    pub fn with_fingerprint(self, fingerprint: Option<Encoding<M::State>>) -> Self {
+        Self { encoding: fingerprint, ..self }
     }
 
     /// Gives each action its fairness and its class.
@@ -256,7 +256,7 @@ impl<M: DesignModel> Design<M> {
     }
 
     pub(super) fn into_parts(self) -> (Box<dyn Code>, Declaration) {
-        (Box::new(ModelCode { model: Arc::new(self.model), encode: self.encode }), self.declaration)
+        (Box::new(ModelCode { model: Arc::new(self.model), encoding: self.encoding }), self.declaration)
     }
 
     fn about_states<T: Truth>(

@@ -14,11 +14,11 @@ use super::actions::USUAL_ACTIONS;
 use super::derived::Derived;
 use super::graph::Expansion;
 use super::machine::Outcome;
-use super::system::DesignSystem;
+use super::system::{DesignSystem, is_repeated};
 use crate::foreign::stage::Stage;
 use crate::foreign::states::{Key, NewStage, Origin};
-use crate::hash_maps::{forget_new_maps, has_new_map};
-use crate::running::Handler;
+use crate::hash_maps::{Code, forget_new_maps, has_new_map};
+use crate::running::{Handler, attempt, quietly};
 use crate::system::{Batch, Expanded, OwnExpansion, PropertySet, Word};
 
 impl OwnExpansion for DesignSystem {
@@ -35,19 +35,24 @@ impl DesignSystem {
     fn expand_share(&self, share: Range<usize>, expansion: &mut Expansion<'_>, open: PropertySet) -> Vec<Expanded> {
         let mut notable = Vec::new();
 
-        // Once is enough, because each call of the model is followed by `has_new_map`, which forgets them too.
+        // The parents whose successors were offered since the last look for hash maps.
+        let mut unwatched = Vec::new();
+
+        // Once is enough, because the calls of the model are followed by `has_new_map`, which forgets them too.
         forget_new_maps();
         for state_ix in share.clone() {
             let number = expansion.parents[state_ix];
             let stage = expansion.parent(state_ix);
 
-            if open.is_empty() && self.symmetry.is_none() {
+            let needs_test = is_repeated(number) || self.has_steps_with_maps.load(Ordering::Relaxed);
+            if open.is_empty() && self.symmetry.is_none() && !needs_test {
                 for outcome in expansion.offer_successors(state_ix, &stage) {
                     expansion.offer(state_ix, outcome);
                 }
-                self.repeat_if_due(number, &stage, has_new_map());
+                unwatched.push(number);
             } else {
-                let outcomes = self.with_one_outcome(number, &stage, || self.machine().outcomes(&stage, |_| ()));
+                self.look_for_maps(&mut unwatched);
+                let outcomes = self.tested_outcomes(number, &stage, |_| ());
                 let violated = self.violated_by_steps(&stage, &outcomes, open);
                 notable.extend((!violated.is_empty()).then_some(Expanded::Violating(state_ix as u8, violated)));
 
@@ -58,6 +63,7 @@ impl DesignSystem {
             }
 
             if expansion.finish(state_ix) || state_ix + 1 == share.end {
+                self.look_for_maps(&mut unwatched);
                 expansion.number(|numbered| self.evaluate_new(&numbered.new));
             }
         }
@@ -65,6 +71,20 @@ impl DesignSystem {
         let terminal = share.filter(|state_ix| !expansion.has_step(*state_ix));
         notable.extend(terminal.map(|state_ix| Expanded::Terminal(state_ix as u8)));
         notable
+    }
+
+    /// Tests the steps of these parents, if any has created a hash map. From then on each state is tested by itself.
+    ///
+    /// One look costs as much as a step of a small state, and most models have no such maps.
+    fn look_for_maps(&self, parents: &mut Vec<Word>) {
+        if !parents.is_empty() && has_new_map() {
+            self.has_steps_with_maps.store(true, Ordering::Relaxed);
+            self.repeats.count_call(Code::Step);
+            for &number in &*parents {
+                quietly(|| self.tested_outcomes(number, &self.states.get(number), |_| ()));
+            }
+        }
+        parents.clear();
     }
 
     /// The `open` step properties that some of these steps violates.
@@ -86,8 +106,11 @@ impl DesignSystem {
         let _running = self.machine().enter(Handler::Condition);
         let evaluate = |stage: &Stage| self.properties.evaluate(self.code(), stage, 0, PropertySet::ALL);
 
-        for (number, stage) in new {
-            self.states.keep_findings(*number, evaluate(stage).findings);
+        let keep_quickly = |(number, stage): &NewStage| {
+            self.states.keep_findings(*number, self.properties.findings_or_panic(self.code(), stage));
+        };
+        if attempt(|| new.iter().for_each(keep_quickly)).is_err() {
+            new.iter().for_each(|(number, stage)| self.states.keep_findings(*number, evaluate(stage).findings));
         }
 
         // Earlier code may have created that map. The repeats tell the calls apart.

@@ -210,8 +210,9 @@ impl Labeller for Repeater<'_> {
         }
 
         let unused = std::cell::Cell::new(Some(actions));
-        let repeat =
-            move |mut actions: Box<dyn Actions + '_>| machine.after(stage.state(), &mut *actions, Unchanged::Dropped);
+        let repeat = move |mut actions: Box<dyn Actions<'_> + '_>| {
+            machine.after(stage.state(), &mut *actions, Unchanged::Dropped)
+        };
         Some(Box::new(move || drop(unused.take().and_then(&repeat))))
     }
 

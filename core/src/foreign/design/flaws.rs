@@ -28,7 +28,8 @@ pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
 
     // After a signal no search follows, and this test can take long if states are large.
     while let Some(stage) = stages.get(done_count).filter(|_| !cancel::is_signalled()).cloned() {
-        require_one_result(machine, &stage, 1).map_err(|refusal| refusal.to_string())?;
+        let first = hashes_of_successors(machine, &stage);
+        require_one_result(machine, &stage, &first, 1).map_err(|refusal| refusal.to_string())?;
 
         if stages.len() < REPEATED_STATES_MAX {
             for_each_successor(machine, &stage, |next| {
@@ -42,24 +43,29 @@ pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
     Ok(())
 }
 
-/// Computes the steps of a stage, and then `repeat_count` times again.
+/// Computes the steps of a stage `repeat_count` times again. The first time gave successors with the hashes `first`.
 ///
 /// # Errors
 /// If they differ.
-pub(super) fn require_one_result(machine: &Machine, stage: &Stage, repeat_count: u64) -> Result<(), Refusal> {
-    let hashes = || {
-        let mut hashes = BTreeSet::new();
-        for_each_successor(machine, stage, |next| _ = hashes.insert(next.long_hash()));
-        hashes
-    };
-    let first = hashes();
-    if (0..repeat_count).all(|_| hashes() == first) {
+pub(super) fn require_one_result(
+    machine: &Machine,
+    stage: &Stage,
+    first: &BTreeSet<u64>,
+    repeat_count: u64,
+) -> Result<(), Refusal> {
+    if (0..repeat_count).all(|_| hashes_of_successors(machine, stage) == *first) {
         return Ok(());
     }
 
     let action =
         varying_action(machine, stage).map(|action| format!(", and the action is {action}")).unwrap_or_default();
     Err(two_results("`actions` or `next_state`", stage, &action))
+}
+
+fn hashes_of_successors(machine: &Machine, stage: &Stage) -> BTreeSet<u64> {
+    let mut hashes = BTreeSet::new();
+    for_each_successor(machine, stage, |next| _ = hashes.insert(next.long_hash()));
+    hashes
 }
 
 /// The refusal of `code` that gives two results for a stage. `details` end its sentence.

@@ -29,13 +29,13 @@ use crate::system::{BATCH_STATES, Batch, PropertySet, RecordedSteps, Word};
 use crate::{cancel, parallel};
 
 /// So many successors are numbered together, with one lock.
-const CANDIDATES_MIN: usize = 32;
+pub(super) const CANDIDATES_MIN: usize = 32;
 /// The limit on memory is polled after so many new states.
 const STATES_PER_POLL: usize = 32;
-/// The engine divides a level into thousands of states. A thread that gets none of them can take so many of a batch.
-const SHARE_STATES: usize = 32;
+/// The engine divides a level into thousands of states. A thread that gets none of them can take at least so many of a batch.
+const SHARE_STATES_MIN: usize = 32;
 /// While so many parents are expanded, as many of the next ones are on their way to the processor's cache.
-const PREFETCHED_STATES: usize = 8;
+const FETCHED_STATES: usize = 8;
 
 /// The states of a model that are known so far, and what the search has learned about them.
 pub(super) struct Graph {
@@ -45,6 +45,8 @@ pub(super) struct Graph {
     findings: Chunks<AtomicU16>,
     finding_sets: Interner<PropertySet>,
     pub(super) log: StepLog,
+    /// So many candidates are enough to number them.
+    candidates_min: usize,
     /// By thread. It is `None` while that thread uses it.
     workspaces: Chunks<Mutex<Option<Box<Workspace>>>>,
 }
@@ -58,7 +60,7 @@ impl Deref for Graph {
 }
 
 impl Graph {
-    pub(super) fn new(machine: Machine) -> Self {
+    pub(super) fn new(machine: Machine, candidates_min: usize) -> Self {
         let finding_sets = Interner::default();
         finding_sets.intern(PropertySet::EMPTY);
         let machine = Arc::new(machine);
@@ -68,6 +70,7 @@ impl Graph {
             findings: Chunks::default(),
             finding_sets,
             log: StepLog::default(),
+            candidates_min,
             workspaces: Chunks::default(),
         }
     }
@@ -101,7 +104,7 @@ impl Graph {
         expand: impl Fn(Range<usize>, &mut Expansion<'_>) -> T + Sync,
     ) -> Vec<T> {
         let parents = &batch.words[0][..batch.state_count];
-        let share_states = if parallel::thread_count() == 1 { parents.len().max(1) } else { SHARE_STATES };
+        let share_states = parents.len().div_ceil(parallel::thread_count()).max(SHARE_STATES_MIN);
         let shares = parallel::map((0..parents.len()).step_by(share_states), |start| {
             let slot = self.workspaces.cell(parallel::thread_ix());
             let mut workspace = slot.lock().take().unwrap_or_default();
@@ -170,11 +173,13 @@ pub(super) struct Expansion<'a> {
     graph: &'a Graph,
     /// The numbers of the states of the batch.
     pub(super) parents: &'a [Word],
-    actions: Box<dyn Actions + 'a>,
+    actions: Box<dyn Actions<'a> + 'a>,
     pub(super) candidates: Candidates<'a>,
     encoder: &'a mut Encoder,
     pub(super) recent: &'a mut RecentSuccessors,
     growth: &'a mut Growth,
+    /// The next parents in reverse order, each if it is in memory.
+    fetched: Vec<Option<Arc<Stage>>>,
     /// The parents whose successors are all among the candidates.
     expanded: Vec<Word>,
     /// The index of a parent, and the number of its successor.
@@ -196,6 +201,7 @@ impl<'a> Expansion<'a> {
             encoder: &mut workspace.encoder,
             recent: &mut workspace.recent,
             growth: &mut workspace.growth,
+            fetched: Vec::with_capacity(FETCHED_STATES),
             expanded: Vec::with_capacity(CANDIDATES_MIN),
             steps: Vec::with_capacity(4 * parents.len()),
             sources: Vec::with_capacity(2 * CANDIDATES_MIN),
@@ -211,15 +217,23 @@ impl<'a> Expansion<'a> {
         (self.steps, self.cut_count)
     }
 
-    /// The stage of a parent. Parents should be asked for in their order.
+    /// The stage of a parent. Each must be asked for once, in their order.
     #[inline]
-    pub(super) fn parent(&self, state_ix: usize) -> Arc<Stage> {
-        // They have waited for a whole level, so none is in the processor's cache.
-        if state_ix.is_multiple_of(PREFETCHED_STATES) {
-            let later = self.parents.get(state_ix + PREFETCHED_STATES..).unwrap_or_default();
-            self.graph.prefetch_states(&later[..later.len().min(PREFETCHED_STATES)]);
+    pub(super) fn parent(&mut self, state_ix: usize) -> Arc<Stage> {
+        if self.fetched.is_empty() {
+            self.fetch_parents(state_ix);
         }
-        self.graph.get(self.parents[state_ix])
+        self.fetched.pop().flatten().unwrap_or_else(|| self.graph.get(self.parents[state_ix]))
+    }
+
+    /// Fetches the next parents. They have waited for a whole level, so none is in the processor's cache. The misses of
+    /// several overlap.
+    fn fetch_parents(&mut self, first_ix: usize) {
+        let mut groups = self.parents[first_ix..].chunks(FETCHED_STATES);
+        self.graph.fetch(groups.next().unwrap_or_default(), &mut self.fetched);
+        self.graph.prefetch_states(groups.next().unwrap_or_default());
+        self.graph.machine.code.prefetch(&self.fetched);
+        self.fetched.reverse();
     }
 
     /// Makes the successors of a parent candidates, if they are within the boundary. Returns its other outcomes.
@@ -272,7 +286,7 @@ impl<'a> Expansion<'a> {
     #[inline]
     pub(super) fn finish(&mut self, state_ix: usize) -> bool {
         self.expanded.push(self.parents[state_ix]);
-        self.sources.len().max(self.expanded.len()) >= CANDIDATES_MIN
+        self.sources.len().max(self.expanded.len()) >= self.graph.candidates_min
     }
 
     /// Numbers the candidates, shows them to `look`, and drops their parents.

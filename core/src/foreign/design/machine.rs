@@ -139,12 +139,12 @@ impl Machine {
 
     /// Makes the successors of the stage with the number `from` candidates, if they are within the boundary. Returns the
     /// other outcomes. `actions` has the successors that still wait.
-    pub(super) fn offer_successors(
+    pub(super) fn offer_successors<'a>(
         &self,
         stage: &Stage,
         from: Word,
-        actions: &mut dyn Actions,
-        candidates: &mut Candidates<'_>,
+        actions: &mut dyn Actions<'a>,
+        candidates: &mut Candidates<'a>,
     ) -> Vec<Outcome<()>> {
         if stage.exception().is_some() {
             return self.outcomes(stage, |_| ());
@@ -181,7 +181,7 @@ impl Machine {
         }
     }
 
-    pub(super) fn actions(&self, state: &dyn State) -> Result<Box<dyn Actions + '_>, Breakdown> {
+    pub(super) fn actions(&self, state: &dyn State) -> Result<Box<dyn Actions<'_> + '_>, Breakdown> {
         let mut actions = self.code.actions();
         attempt(|| actions.list(state))?;
         Ok(actions)
@@ -191,7 +191,7 @@ impl Machine {
     pub(super) fn after(
         &self,
         state: &dyn State,
-        actions: &mut dyn Actions,
+        actions: &mut dyn Actions<'_>,
         unchanged: Unchanged,
     ) -> Option<Option<Arc<Stage>>> {
         let mut method = "next_state";

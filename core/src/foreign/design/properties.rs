@@ -85,7 +85,12 @@ struct Reading {
 
 impl Claim {
     fn read(&self, code: &dyn Code, state: &dyn State) -> Result<Reading, Breakdown> {
-        attempt(|| match &self.condition {
+        attempt(|| self.read_or_panic(code, state))
+    }
+
+    #[inline]
+    fn read_or_panic(&self, code: &dyn Code, state: &dyn State) -> Reading {
+        match &self.condition {
             Condition::OfState(condition) => {
                 let has_finding = condition(code, state) == self.kind.is_witness();
                 Reading { has_finding, asks: has_finding }
@@ -94,7 +99,7 @@ impl Claim {
                 Reading { has_finding: !goal(code, state), asks: trigger(code, state) }
             }
             Condition::OfStep(_) => Reading { has_finding: false, asks: false },
-        })
+        }
     }
 
     /// Whether a step violates it.
@@ -264,6 +269,25 @@ impl Properties {
             valuation.findings = valuation.findings.with(self.built_in_ix());
         }
         valuation
+    }
+
+    /// The findings that [`evaluate`](Self::evaluate) gives for member 0 and all properties, with less work. It passes a
+    /// panic on.
+    #[inline]
+    pub(super) fn findings_or_panic(&self, code: &dyn Code, stage: &Stage) -> PropertySet {
+        if stage.exception().is_some() {
+            return self.evaluate(code, stage, 0, PropertySet::ALL).findings;
+        }
+
+        let mut findings = PropertySet::EMPTY;
+        for ix in 0..self.claims.len() {
+            for claim in self.claims(ix, 0) {
+                if claim.read_or_panic(code, stage.state()).has_finding {
+                    findings = findings.with(ix);
+                }
+            }
+        }
+        findings
     }
 
     /// The `open` properties that a step violates.

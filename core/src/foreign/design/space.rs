@@ -17,12 +17,12 @@ use stateright::{Expectation, Property};
 use super::actions::Action;
 use super::code::ModelCode;
 use super::derived::Derived;
-use super::graph::{Expansion, Graph};
+use super::graph::{CANDIDATES_MIN, Expansion, Graph};
 use super::machine::{Machine, Outcome, Unchanged};
 use crate::engine::Progress;
 use crate::foreign::cards::finds;
 use crate::foreign::check::{Checkable, Monitor, Space, TypedSpace};
-use crate::foreign::fingerprint::Encode;
+use crate::foreign::fingerprint::Encoding;
 use crate::foreign::presenter::{Presenter, Renewals};
 use crate::foreign::stage::Stage;
 use crate::foreign::states::{Keep, NewStage};
@@ -67,14 +67,17 @@ pub(in crate::foreign) struct PlainSpace<'a, M: Checkable> {
 impl<'a, M: Checkable> PlainSpace<'a, M> {
     pub(in crate::foreign) fn new(
         model: &Arc<M>,
-        fingerprint: Option<Encode<M::State>>,
+        fingerprint: Option<Encoding<M::State>>,
         presenter: &'a dyn Presenter<M>,
         monitor: &'a Monitor,
         fairness: Level,
     ) -> Self {
         let properties = model.properties();
-        let code = ModelCode { model: Arc::clone(model), encode: fingerprint };
-        let graph = Graph::new(Machine::as_in_stateright(Box::new(code)));
+        let code = ModelCode { model: Arc::clone(model), encoding: fingerprint };
+
+        // Such a program often has glibc, which is fastest if it can reuse the memory of a parent at once.
+        let candidates_min = if std::mem::needs_drop::<M::State>() { 1 } else { CANDIDATES_MIN };
+        let graph = Graph::new(Machine::as_in_stateright(Box::new(code)), candidates_min);
         Self {
             model: Arc::clone(model),
             initial: graph.initial(),

@@ -15,7 +15,7 @@ use super::code::Code;
 use super::declaration::{DeclaredFairness, Fair};
 use super::derived::Derived;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
-use super::graph::Graph;
+use super::graph::{CANDIDATES_MIN, Graph};
 use super::machine::{Machine, Outcome};
 use super::properties::{Properties, Valuation};
 use super::report_cache::ReportCache;
@@ -79,7 +79,9 @@ pub(super) struct DesignSystem {
     /// The steps among which walks have chosen.
     walked_step_count: AtomicU64,
     is_restored_exactly: AtomicBool,
-    repeats: Repeats,
+    pub(super) repeats: Repeats,
+    /// Whether some step is known to have created a hash map.
+    pub(super) has_steps_with_maps: AtomicBool,
     pub(super) reports: ReportCache,
 }
 
@@ -87,7 +89,7 @@ impl DesignSystem {
     pub(super) fn new(machine: Machine, properties: Properties, uses_symmetry: bool, repeats: Repeats) -> Self {
         let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
         Self {
-            states: Graph::new(machine),
+            states: Graph::new(machine, CANDIDATES_MIN),
             symmetry: uses_symmetry.then(SymmetryTest::default),
             graph: decides_liveness.then(StoredGraph::default),
             classes: Interner::default(),
@@ -99,6 +101,7 @@ impl DesignSystem {
             walked_step_count: AtomicU64::new(0),
             is_restored_exactly: AtomicBool::new(true),
             repeats,
+            has_steps_with_maps: AtomicBool::new(false),
             reports: ReportCache::default(),
         }
     }
@@ -126,9 +129,7 @@ impl DesignSystem {
         let mut steps = Vec::new();
         let mut notes = Vec::new();
         let mut successors = Vec::new();
-        for Outcome { action_ix, about, next } in
-            self.with_one_outcome(from, &stage, || self.machine().outcomes(&stage, note))
-        {
+        for Outcome { action_ix, about, next } in self.tested_outcomes(from, &stage, note) {
             if let Some(next) = next {
                 notes.push(((next.is_outside(), next.long_hash()), about));
                 successors.push((Derived::Step(action_ix).encode(), next));
@@ -144,24 +145,24 @@ impl DesignSystem {
         steps.into_iter().map(|(_, step)| step).collect()
     }
 
-    /// The result of `expand`, which computes the outcomes of the stage with this number. It raises a refusal if a repeat
-    /// has other outcomes.
-    #[inline]
-    pub(super) fn with_one_outcome<T>(&self, number: Word, stage: &Stage, expand: impl FnOnce() -> T) -> T {
-        let (result, has_maps) = watch(expand);
-        self.repeat_if_due(number, stage, has_maps);
-        result
-    }
+    /// The outcomes of the stage with this number. They are computed again if they have created a hash map, and else now and
+    /// then. It raises a refusal if that gives other outcomes.
+    pub(super) fn tested_outcomes<T>(
+        &self,
+        number: Word,
+        stage: &Stage,
+        note: impl Fn(Option<&dyn Action>) -> T,
+    ) -> Vec<Outcome<T>> {
+        let (outcomes, has_maps) = watch(|| self.machine().outcomes(stage, note));
+        let repeat_count =
+            if has_maps { self.repeats.count_call(hash_maps::Code::Step) } else { is_repeated(number).into() };
 
-    /// Repeats the steps of a stage if they have created a hash map, and else now and then.
-    #[inline]
-    pub(super) fn repeat_if_due(&self, number: Word, stage: &Stage, has_maps: bool) {
-        let is_sampled = number % STATES_PER_REPEAT == STATES_PER_REPEAT - 1;
-        let repeat_count = if has_maps { self.repeats.count_call(hash_maps::Code::Step) } else { is_sampled.into() };
         if repeat_count > 0 {
-            require_one_result(self.machine(), stage, repeat_count).unwrap_or_else(|refusal| refusal.raise());
+            let first = outcomes.iter().filter_map(|outcome| Some(outcome.next.as_ref()?.long_hash())).collect();
+            require_one_result(self.machine(), stage, &first, repeat_count).unwrap_or_else(|refusal| refusal.raise());
             forget_new_maps();
         }
+        outcomes
     }
 
     /// The result of `conditions` about a stage. It raises a refusal if that depends on the order of a hash map.
@@ -258,6 +259,11 @@ impl DesignSystem {
         let test = self.symmetry.as_ref().expect("only a system with symmetry has representatives");
         test.representative(self.machine(), &self.properties, stage)
     }
+}
+
+/// Whether the steps of the state with this number are repeated in any case.
+pub(super) fn is_repeated(number: Word) -> bool {
+    number % STATES_PER_REPEAT == STATES_PER_REPEAT - 1
 }
 
 fn add_step(out: &mut Successors, to: Option<Word>) {

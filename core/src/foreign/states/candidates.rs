@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::index::Index;
+use super::records::Record;
 use super::{INITIAL, Keep, Key, NewStage, Origin, States};
 use crate::foreign::stage::{Stage, State};
 use crate::system::Word;
@@ -20,6 +21,13 @@ struct Unknown {
     stage: Arc<Stage>,
     /// How many other states have its hash.
     alike_count: usize,
+}
+
+/// A state that a key probably belongs to.
+#[derive(Clone, Copy)]
+pub(in crate::foreign) struct Guess<'a> {
+    number: Word,
+    record: &'a Record,
 }
 
 /// The result of a lookup that runs none of the model's steps.
@@ -72,43 +80,65 @@ impl<'a> Candidates<'a> {
         self.index.prefetch(key.tag);
     }
 
+    /// The first state with the tag of a key. It prepares the processor's cache for confirming that guess, which is valid
+    /// until the candidates are numbered.
+    #[inline(always)]
+    pub(in crate::foreign) fn guess(&self, key: Key) -> Option<Guess<'a>> {
+        let number = self.index.find(key.tag, |_| true)?;
+        let record = self.states.records.record(number);
+        if key.is_fingerprint {
+            record.prefetch();
+        } else {
+            self.states.window.with(number, Stage::prefetch);
+        }
+        Some(Guess { number, record })
+    }
+
+    /// Adds the ordinary stage of a state, with the [guess](Self::guess) for its key. That stage is not made if the guess
+    /// is right.
+    #[inline(always)]
+    pub(in crate::foreign) fn push_state<S: State + PartialEq>(
+        &mut self,
+        origin: Origin,
+        key: Key,
+        guess: Option<Guess<'_>>,
+        state: S,
+    ) {
+        let Some(Guess { number, record }) = guess else {
+            return self.push_unknown(origin, key, Stage::at(state), &Lookup::Absent);
+        };
+
+        let is_right = if key.is_fingerprint {
+            record.hash() == key.hash
+        } else {
+            self.states.window.with(number, |known| known.is_at(&state)) == Some(true)
+        };
+        if is_right { self.numbers.push(number) } else { self.push(origin, key, Stage::at(state)) }
+    }
+
     /// Adds a stage.
     pub(in crate::foreign) fn push(&mut self, origin: Origin, key: Key, stage: Arc<Stage>) {
-        match self.look_up(key, |known| *known == *stage) {
+        match self.look_up(key, &stage) {
             Lookup::Known(number) => self.numbers.push(number),
             lookup => self.push_unknown(origin, key, stage, &lookup),
         }
     }
 
-    /// Adds the ordinary stage of a state. That stage is made only if it may be new.
-    #[inline(always)]
-    pub(in crate::foreign) fn push_state<S: State + PartialEq>(&mut self, origin: Origin, key: Key, state: S) {
-        match self.look_up(key, |known| known.is_at(&state)) {
-            Lookup::Known(number) => self.numbers.push(number),
-            lookup => self.push_unknown(origin, key, Stage::at(state), &lookup),
-        }
-    }
-
     /// The number of a stage, if that shows without rebuilding any.
     pub(in crate::foreign) fn known(&self, key: Key, stage: &Stage) -> Option<Word> {
-        if let Lookup::Known(number) = self.look_up(key, |known| known == stage) { Some(number) } else { None }
+        if let Lookup::Known(number) = self.look_up(key, stage) { Some(number) } else { None }
     }
 
-    #[inline(always)]
-    fn look_up(&self, key: Key, is_equal: impl Fn(&Stage) -> bool) -> Lookup {
+    fn look_up(&self, key: Key, stage: &Stage) -> Lookup {
         let States { records, window, .. } = self.states;
         let mut miss = Lookup::Absent;
-        let found = self.index.find(
-            key.tag,
-            #[inline(always)]
-            |number| {
-                if records.hash(number) != key.hash {
-                    return false;
-                }
-                miss = Lookup::Unsure;
-                key.is_fingerprint || window.with(number, |known| is_equal(known)) == Some(true)
-            },
-        );
+        let found = self.index.find(key.tag, |number| {
+            if records.hash(number) != key.hash {
+                return false;
+            }
+            miss = Lookup::Unsure;
+            key.is_fingerprint || window.with(number, |known| **known == *stage) == Some(true)
+        });
         found.map_or(miss, Lookup::Known)
     }
 

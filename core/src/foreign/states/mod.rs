@@ -40,7 +40,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::RwLock;
 use smallvec::SmallVec;
 
-pub(super) use self::candidates::Candidates;
+pub(super) use self::candidates::{Candidates, Guess};
 use self::contended::Contended;
 use self::index::{Index, Tag};
 use self::records::Records;
@@ -57,7 +57,7 @@ const LOOKUPS_PER_REBUILD: usize = 128;
 /// It also grows once callers have had every state rebuilt so many times. A single pass over the states needs no cache.
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
-const GROWTH_PER_REBUILD: usize = 2;
+const GROWTH_PER_REBUILD: usize = 8;
 /// Fewer states are not worth a thread to free them.
 const FREED_IN_BACKGROUND_MIN: usize = 1 << 14;
 
@@ -204,6 +204,11 @@ impl States {
     /// Prepares the processor's cache for [getting](Self::get) these states.
     pub(super) fn prefetch_states(&self, numbers: &[Word]) {
         self.window.prefetch(numbers);
+    }
+
+    /// Appends each of these states, if it is in memory.
+    pub(super) fn fetch(&self, numbers: &[Word], stages: &mut Vec<Option<Arc<Stage>>>) {
+        self.window.fetch(numbers, stages);
     }
 
     /// Any state. It raises a [`Refusal`] if the state was dropped, and the model no longer gives it.

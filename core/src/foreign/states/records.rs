@@ -2,6 +2,8 @@
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
+use prefetch_index::prefetch_index;
+
 use super::contended::Contended;
 use crate::store::table::Table;
 use crate::system::Word;
@@ -22,10 +24,23 @@ pub(in crate::foreign) struct Origin {
 
 /// It is written once, before any other thread can know its number.
 #[derive(Default)]
-struct Record {
+pub(super) struct Record {
     hash: AtomicU64,
     from: AtomicU32,
     step: AtomicU32,
+}
+
+impl Record {
+    #[inline(always)]
+    pub(super) fn hash(&self) -> u64 {
+        self.hash.load(Ordering::Relaxed)
+    }
+
+    /// Starts to bring it into the processor's cache.
+    #[inline(always)]
+    pub(super) fn prefetch(&self) {
+        prefetch_index(std::slice::from_ref(self), 0);
+    }
 }
 
 /// The records, indexed by number.
@@ -62,14 +77,14 @@ impl Records {
     }
 
     #[inline(always)]
-    fn record(&self, number: Word) -> &Record {
+    pub(super) fn record(&self, number: Word) -> &Record {
         let page = self.pages.get(number as usize / PAGE_RECORDS).expect("only this table gives out numbers");
         &page[number as usize % PAGE_RECORDS]
     }
 
     #[inline(always)]
     pub(super) fn hash(&self, number: Word) -> u64 {
-        self.record(number).hash.load(Ordering::Relaxed)
+        self.record(number).hash()
     }
 
     #[inline]

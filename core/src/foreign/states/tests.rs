@@ -69,7 +69,7 @@ fn expand(graph: &Graph, states: &States, numbers: &[Word]) -> Vec<(State, Word,
             if number % 3 == 0 {
                 numbered.push(origin, key, Stage::at(*state));
             } else {
-                numbered.push_state(origin, key, *state);
+                numbered.push_state(origin, key, numbered.guess(key), *state);
             }
         }
 

@@ -81,6 +81,14 @@ impl Window {
         }
     }
 
+    /// Appends each of these states, if it is in memory.
+    pub(super) fn fetch(&self, numbers: &[Word], stages: &mut Vec<Option<Arc<Stage>>>) {
+        for (page_ix, places) in by_page(numbers) {
+            let page = self.pages.cell(page_ix).lock();
+            stages.extend(places.map(|place| page.as_ref()?.cells[place].clone()));
+        }
+    }
+
     /// For how long a state stays, if it is in memory.
     pub(super) fn keep_of(&self, number: Word) -> Option<Keep> {
         let (page_ix, place) = position(number);

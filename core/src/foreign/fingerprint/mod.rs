@@ -1,0 +1,116 @@
+//! When may 96 bits stand for a state? Only if they are a hash of *all* of it.
+//!
+//! `Hash` does not promise that. Stateright's `HashableHashSet` writes no length, so the pairs `({1}, {})` and `({}, {1})`
+//! give a hasher the same input. The *encoding* of this module has one rule instead: no encoding of a type is the
+//! beginning of another one of that type. So the fields of a struct can follow one another, and different values still
+//! have different bytes.
+//!
+//! | value | bytes |
+//! |---|---|
+//! | `7_u64` | `7` |
+//! | `300_u16` | `255`, and then all 8 bytes |
+//! | `vec![4_u8, 5]` | `2, 4, 5` |
+//! | `Some(7_u64)` | `1, 7` |
+//! | `None::<[u8; 2]>` | `0, 0, 0` |
+//!
+//! The *fingerprint* is XXH3-128 of these bytes. That function is not cryptographic, and need not be: no user chooses states
+//! to make them collide.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `encoder` | the buffer, and the hash |
+//! | `width` | encodings of a fixed length |
+//! | `types` | the encodings of the types of `std` and stateright |
+
+mod encoder;
+mod types;
+mod width;
+
+pub use self::encoder::Encoder;
+pub use self::width::{Room, Width};
+
+/// A state for which a search may keep a fingerprint in place of the state itself. Derive it, and call `.fingerprints()`.
+///
+/// ```
+/// use std::collections::BTreeSet;
+///
+/// use quorate::checker::Fingerprint;
+///
+/// #[derive(Clone, Debug, PartialEq, Hash, Fingerprint)]
+/// struct State {
+///     leader: Option<usize>,
+///     voters: BTreeSet<usize>,
+/// }
+/// ```
+///
+/// It is implemented for integers, strings, tuples, arrays, the usual collections and pointers, and stateright's sets and
+/// maps. The compiler refuses any other field, because quorate cannot see all of it:
+///
+/// ```compile_fail,E0277
+/// #[derive(quorate::checker::Fingerprint)]
+/// struct State {
+///     started: std::time::Instant,
+/// }
+/// ```
+#[diagnostic::on_unimplemented(
+    message = "quorate cannot compute a fingerprint of `{Self}`",
+    note = "add `#[derive(quorate::checker::Fingerprint)]` to your own types. If the state has a type of another crate, \
+            remove the derive and `.fingerprints()`: states are then compared with `==`"
+)]
+pub trait Fingerprint {
+    #[doc(hidden)]
+    const WIDTH: Width = Width::VARIABLE;
+
+    /// Only the derive may write these methods.
+    #[doc(hidden)]
+    fn encode(&self, encoder: &mut Encoder);
+
+    /// The same for a type with a width. `room` is that long, and has only zeros.
+    #[doc(hidden)]
+    fn write(&self, _room: Room<'_>) {
+        unreachable!("the type has no width");
+    }
+
+    /// Writes items of such a type one after the other. Bytes do that at once.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn write_all(items: &[Self], mut room: Room<'_>)
+    where
+        Self: Sized,
+    {
+        room.0.fill(0);
+        items.iter().for_each(|item| room.put(item));
+    }
+
+    /// Starts to bring the value's heap memory into the processor's cache. It may leave out any part.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn prefetch(&self) {}
+}
+
+/// The methods of a state's [`Fingerprint`], for code that must also accept states without it.
+#[derive(Debug)]
+pub struct Encoding<S> {
+    pub(super) encode: fn(&S, &mut Encoder),
+    pub(super) prefetch: fn(&S),
+}
+
+impl<S: Fingerprint> Default for Encoding<S> {
+    fn default() -> Self {
+        Self { encode: S::encode, prefetch: S::prefetch }
+    }
+}
+
+impl<S> Clone for Encoding<S> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<S> Copy for Encoding<S> {}
+
+/// How likely it is that two of so many states have the same 96 bits. There are n²/2 pairs, and 2^97 exceeds 10^29.
+pub(super) fn odds_in_words(state_count: usize) -> String {
+    let digit_count = state_count.max(1).ilog10() + 1;
+    format!("The odds that two do are below 1 in 10^{}", 29 - 2 * digit_count)
+}
