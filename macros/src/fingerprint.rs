@@ -40,26 +40,26 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let ident = &input.ident;
     Ok(quote! {
         #[automatically_derived]
-        #[allow(unused_variables, unused_mut)]
         impl #introduced ::quorate::checker::Fingerprint for #ident #used #bounds {
             const WIDTH: #private::Width = #width;
 
             #[inline]
-            fn encode(&self, quorate_encoder: &mut #private::Encoder) {
+            fn encode(quorate_this: &Self, quorate_encoder: &mut #private::Encoder) {
                 if <Self as ::quorate::checker::Fingerprint>::WIDTH.is_fixed() {
-                    return quorate_encoder.fixed(self);
+                    return quorate_encoder.fixed(quorate_this);
                 }
-                match *self { #(#encoding_arms)* }
+                match *quorate_this { #(#encoding_arms)* }
             }
 
             #[inline]
-            fn write(&self, mut quorate_room: #private::Room<'_>) {
-                match *self { #(#writing_arms)* }
+            fn write(quorate_this: &Self, quorate_room: #private::Room<'_>) {
+                let _quorate_room = &mut { quorate_room };
+                match *quorate_this { #(#writing_arms)* }
             }
 
             #[inline]
-            fn prefetch(&self) {
-                match *self { #(#prefetching_arms)* }
+            fn prefetch(quorate_this: &Self) {
+                match *quorate_this { #(#prefetching_arms)* }
             }
         }
     })
@@ -74,7 +74,7 @@ impl Shape<'_> {
 
     fn encoding_arm(&self) -> TokenStream {
         let of_variant = self.variant_ix.map(|ix| quote!(quorate_encoder.number(#ix);));
-        self.arm(of_variant, |ty, value| {
+        self.arm(of_variant.as_ref(), |ty, value| {
             let encode = item_of_trait(ty, "encode");
             quote!(#encode(#value, quorate_encoder);)
         })
@@ -82,10 +82,10 @@ impl Shape<'_> {
 
     /// It runs only if the type has a width, and then the index of each variant fits into a byte.
     fn writing_arm(&self) -> TokenStream {
-        let of_variant = self.variant_ix.map(|ix| ix as u8).map(|ix| quote!(quorate_room.put(&#ix);));
-        self.arm(of_variant, |ty, value| {
+        let of_variant = self.variant_ix.map(|ix| ix as u8).map(|ix| quote!(_quorate_room.put(&#ix);));
+        self.arm(of_variant.as_ref(), |ty, value| {
             let put = quote_spanned!(ty.span()=> put::<#ty>);
-            quote!(quorate_room.#put(#value);)
+            quote!(_quorate_room.#put(#value);)
         })
     }
 
@@ -97,7 +97,7 @@ impl Shape<'_> {
     }
 
     /// The arm of a `match`, with a statement for the variant and one for each field.
-    fn arm(&self, of_variant: Option<TokenStream>, of_field: impl Fn(&Type, &Ident) -> TokenStream) -> TokenStream {
+    fn arm(&self, of_variant: Option<&TokenStream>, of_field: impl Fn(&Type, &Ident) -> TokenStream) -> TokenStream {
         let Self { path, fields, .. } = self;
         let members = fields.members();
         let values = Vec::from_iter((0..fields.len()).map(|ix| format_ident!("quorate_value{ix}")));

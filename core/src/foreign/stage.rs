@@ -157,3 +157,41 @@ impl Failure {
         Evidence::new(format!("`{}` {}", self.method, self.breakdown.predicate()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Stored trace codes and checkpoints have the hashes and the texts of these types.
+    mod stored {
+        #[derive(Debug, Hash)]
+        pub(super) enum Stage<S> {
+            At(S),
+            Failed(Box<Failure<S>>),
+            Outside(S),
+        }
+
+        #[derive(Debug, Hash)]
+        pub(super) struct Failure<S> {
+            pub(super) before: S,
+            pub(super) method: &'static str,
+            pub(super) breakdown: super::Breakdown,
+        }
+    }
+
+    #[test]
+    fn hashes_and_texts_are_those_of_stored_files() {
+        let state = || (7_u8, vec!["a"]);
+        let breakdown = || Breakdown::Panic("full".to_owned());
+        let failure = stored::Failure { before: state(), method: "next_state", breakdown: breakdown() };
+
+        for (stage, stored) in [
+            (Stage::at(state()), stored::Stage::At(state())),
+            (Stage::failed(&state(), "next_state", breakdown()), stored::Stage::Failed(Box::new(failure))),
+            (state().to_stage(Some(Exception::Outside)), stored::Stage::Outside(state())),
+        ] {
+            assert_eq!((stage.long_hash(), format!("{stage:?}")), (long_hash_of(&stored), format!("{stored:?}")));
+        }
+        assert_eq!(Stage::long_hash_at(&state()), Stage::at(state()).long_hash());
+    }
+}

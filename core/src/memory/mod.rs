@@ -357,3 +357,14 @@ impl Drop for Meter {
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sample_near_the_limit_counts_for_one_interval_and_none_for_long() {
+        assert_eq!([0, 500 << 20].map(lifetime_of_sample), [SAMPLE_INTERVAL; 2]);
+        assert!(lifetime_of_sample(u128::MAX) < Duration::from_millis(50));
+    }
+}

@@ -260,6 +260,15 @@ fn a_watch_follows_the_modules_of_a_file() {
 }
 
 #[test]
+fn a_file_needs_the_compiler_only_after_an_edit() {
+    let home = Home::new();
+    home.write("a.rs", &block_of_guide("rust"));
+    home.run("quorate show a.rs", 0, "compiling a.rs");
+    home.run("RUSTC=no-such-compiler quorate show a.rs", 0, "no-lost-update");
+    home.run("echo >> a.rs; RUSTC=no-such-compiler quorate show a.rs", 2, "install Rust");
+}
+
+#[test]
 fn a_stale_engine_is_built_once_for_two_commands() {
     let home = Home::new();
     home.write("a.rs", &block_of_guide("rust"));

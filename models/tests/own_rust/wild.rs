@@ -108,9 +108,11 @@ fn signals_reach_the_program(home: &Home) {
     lines.for_each(drop);
 }
 
-/// A tree of large states, with `fan` branches down to a `depth`. With `leaks`, one step allocates without end.
+/// A tree of large states, with `fan` branches down to a `depth`. With `leaks`, one step allocates without end. With
+/// `prunes`, every second branch is outside the boundary.
 const BUSH: &str = r#"use quorate::checker::{Design, model_entry};
-quorate::params! { pub struct Bush { fan: usize = 2, in 1..=100000; depth: usize = 1, in 1..=3; leaks: bool = false; } }
+quorate::params! { pub struct Bush { fan: usize = 2, in 1..=100000; depth: usize = 1, in 1..=3; leaks: bool = false;
+    prunes: bool = false; } }
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ballast(Vec<u8>);
 impl std::hash::Hash for Ballast { fn hash<H: std::hash::Hasher>(&self, _: &mut H) {} }
@@ -125,6 +127,7 @@ impl quorate::stateright::Model for Bush {
         if self.leaks { _ = Vec::from_iter((0..1 << 15).map(|_| { std::thread::yield_now(); vec![1_u8; 1 << 16] })); }
         Some(([path, &[branch][..]].concat(), ballast.clone()))
     }
+    fn within_boundary(&self, (path, _): &Self::State) -> bool { !self.prunes || path.iter().all(|branch| branch % 2 == 0) }
 }
 fn main() -> std::process::ExitCode {
     let design = |bush: Bush| Design::new(bush).always("true", |_, _| true).symmetry(|_, state| state.clone());
@@ -140,7 +143,12 @@ fn successors_that_fill_the_memory_are_a_limit_and_a_step_that_does_so_is_an_err
     let check = "quorate check bush.rs --memory 64M --threads 1";
 
     // The successors of one state take 1 GB in the first cases, and those of one batch in the last.
-    for options in ["-p fan=10000", "-p fan=10000 --search full --reduce symmetry", "-p fan=100 -p depth=2"] {
+    for options in [
+        "-p fan=10000",
+        "-p fan=10000 --search full --reduce symmetry",
+        "-p fan=20000 -p prunes=true --search full",
+        "-p fan=100 -p depth=2",
+    ] {
         home.run(&format!("{check} {options}"), 3, "the limit on memory was reached");
     }
     home.run(&format!("{check} -p leaks=true"), 3, "`actions` or `next_state` needs more than");

@@ -417,3 +417,43 @@ fn a_model_without_a_start_or_with_hidden_state_is_refused() {
         }
     }
 }
+
+/// A count, and a sign that only `Hash` reads.
+#[derive(Clone, Debug, PartialEq)]
+struct Signed(usize, f64);
+
+impl std::hash::Hash for Signed {
+    fn hash<H: std::hash::Hasher>(&self, hasher: &mut H) {
+        (self.0, self.1.to_bits()).hash(hasher);
+    }
+}
+
+/// Counts to 200, and may flip the sign at one count.
+struct Flip(usize);
+
+impl Model for Flip {
+    type State = Signed;
+    type Action = bool;
+
+    fn init_states(&self) -> Vec<Signed> {
+        vec![Signed(0, 0.0)]
+    }
+
+    fn actions(&self, state: &Signed, flips: &mut Vec<bool>) {
+        flips.extend((state.0 < 200).then_some(false).into_iter().chain((state.0 == self.0).then_some(true)));
+    }
+
+    fn next_state(&self, &Signed(count, sign): &Signed, flips: bool) -> Option<Signed> {
+        Some(if flips { Signed(count, -0.0) } else { Signed(count + 1, sign) })
+    }
+}
+
+#[test]
+fn a_state_whose_steps_are_repeated_has_the_steps_of_any_other() {
+    // The steps of the state with the number 127 are repeated.
+    let codes = [126, 127].map(|count| {
+        let design = move |()| Design::new(Flip(count)).always("positive", |_, state| state.1.is_sign_positive());
+        printed(&model_entry("model", design), "check model --search full --threads 1").0
+    });
+    assert!(codes[0] == codes[1] && codes[0] != 0, "{codes:?}");
+}

@@ -252,6 +252,32 @@ fn values_have_the_same_fingerprint_exactly_if_they_are_equal() {
     }
 }
 
+#[test]
+fn the_derive_hides_no_method_of_its_type() {
+    #[derive(Fingerprint)]
+    struct Disk(u8);
+
+    impl Disk {
+        fn encode(&mut self) {
+            self.0 += 1;
+        }
+
+        fn write(&mut self) {
+            self.0 += 1;
+        }
+
+        fn prefetch(&mut self) {
+            self.0 += 1;
+        }
+    }
+
+    let mut disk = Disk(0);
+    disk.encode();
+    disk.write();
+    disk.prefetch();
+    assert_eq!(disk.0, 3);
+}
+
 /// Three counters up to 24. Each state has a token, which counts the states in memory.
 struct Cube {
     token: Arc<()>,

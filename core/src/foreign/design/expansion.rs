@@ -13,7 +13,7 @@ use smallvec::SmallVec;
 use super::actions::USUAL_ACTIONS;
 use super::derived::Derived;
 use super::graph::Expansion;
-use super::machine::Outcome;
+use super::machine::{Outcome, Unchanged};
 use super::system::{DesignSystem, is_repeated};
 use crate::foreign::stage::Stage;
 use crate::foreign::states::{Key, NewStage, Origin};
@@ -38,6 +38,10 @@ impl DesignSystem {
         // The parents whose successors were offered since the last look for hash maps.
         let mut unwatched = Vec::new();
 
+        // One rule for all states, because their numbers choose which are tested, and depend on the threads.
+        let needs_outcomes = !open.is_empty() || self.symmetry.is_some();
+        let unchanged = if needs_outcomes { Unchanged::Dropped } else { Unchanged::Kept };
+
         // Once is enough, because the calls of the model are followed by `has_new_map`, which forgets them too.
         forget_new_maps();
         for state_ix in share.clone() {
@@ -45,14 +49,14 @@ impl DesignSystem {
             let stage = expansion.parent(state_ix);
 
             let needs_test = is_repeated(number) || self.has_steps_with_maps.load(Ordering::Relaxed);
-            if open.is_empty() && self.symmetry.is_none() && !needs_test {
+            if !needs_outcomes && !needs_test {
                 for outcome in expansion.offer_successors(state_ix, &stage) {
                     expansion.offer(state_ix, outcome);
                 }
                 unwatched.push(number);
             } else {
                 self.look_for_maps(&mut unwatched);
-                let outcomes = self.tested_outcomes(number, &stage, |_| ());
+                let outcomes = self.tested_outcomes(number, &stage, unchanged, |_| ());
                 let violated = self.violated_by_steps(&stage, &outcomes, open);
                 notable.extend((!violated.is_empty()).then_some(Expanded::Violating(state_ix as u8, violated)));
 
@@ -81,7 +85,7 @@ impl DesignSystem {
             self.has_steps_with_maps.store(true, Ordering::Relaxed);
             self.repeats.count_call(Code::Step);
             for &number in &*parents {
-                quietly(|| self.tested_outcomes(number, &self.states.get(number), |_| ()));
+                quietly(|| self.tested_outcomes(number, &self.states.get(number), Unchanged::Kept, |_| ()));
             }
         }
         parents.clear();

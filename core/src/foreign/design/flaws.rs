@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use super::declaration::Fair;
-use super::machine::{Machine, Unchanged};
+use super::machine::{Machine, Outcome, Unchanged};
 use crate::cancel;
 use crate::foreign::presenter::text_of;
 use crate::foreign::stage::Stage;
@@ -28,8 +28,8 @@ pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
 
     // After a signal no search follows, and this test can take long if states are large.
     while let Some(stage) = stages.get(done_count).filter(|_| !cancel::is_signalled()).cloned() {
-        let first = hashes_of_successors(machine, &stage);
-        require_one_result(machine, &stage, &first, 1).map_err(|refusal| refusal.to_string())?;
+        let first = hashes_of_successors(machine, &stage, Unchanged::Dropped);
+        require_one_result(machine, &stage, Unchanged::Dropped, &first, 1).map_err(|refusal| refusal.to_string())?;
 
         if stages.len() < REPEATED_STATES_MAX {
             for_each_successor(machine, &stage, |next| {
@@ -50,10 +50,11 @@ pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
 pub(super) fn require_one_result(
     machine: &Machine,
     stage: &Stage,
+    unchanged: Unchanged,
     first: &BTreeSet<u64>,
     repeat_count: u64,
 ) -> Result<(), Refusal> {
-    if (0..repeat_count).all(|_| hashes_of_successors(machine, stage) == *first) {
+    if (0..repeat_count).all(|_| hashes_of_successors(machine, stage, unchanged) == *first) {
         return Ok(());
     }
 
@@ -62,9 +63,10 @@ pub(super) fn require_one_result(
     Err(two_results("`actions` or `next_state`", stage, &action))
 }
 
-fn hashes_of_successors(machine: &Machine, stage: &Stage) -> BTreeSet<u64> {
+fn hashes_of_successors(machine: &Machine, stage: &Stage, unchanged: Unchanged) -> BTreeSet<u64> {
     let mut hashes = BTreeSet::new();
-    for_each_successor(machine, stage, |next| _ = hashes.insert(next.long_hash()));
+    let add = |outcome: Outcome<()>| hashes.extend(outcome.next.map(|next| next.long_hash()));
+    quietly(|| machine.for_each_outcome(stage, unchanged, |_| (), add));
     hashes
 }
 
@@ -80,14 +82,8 @@ pub(super) fn two_results(code: &str, stage: &Stage, details: &str) -> Refusal {
 
 /// Gives each successor to `take`. All of them together may not fit the memory.
 pub(super) fn for_each_successor(machine: &Machine, stage: &Stage, mut take: impl FnMut(Arc<Stage>)) {
-    quietly(|| {
-        machine.for_each_outcome(
-            stage,
-            Unchanged::Dropped,
-            |_| (),
-            |outcome| outcome.next.into_iter().for_each(&mut take),
-        )
-    });
+    let take = |outcome: Outcome<()>| outcome.next.into_iter().for_each(&mut take);
+    quietly(|| machine.for_each_outcome(stage, Unchanged::Dropped, |_| (), take));
 }
 
 /// The lexicographically smallest action that does not always lead to the same stage.

@@ -2,8 +2,8 @@
 //!
 //! The engine hands each thread a batch of up to 256 numbers. For some states at a time, the thread then
 //!
-//! 1. runs the model, and collects the successors,
-//! 2. numbers them, and drops those that were known,
+//! 1. runs the model, and [drops the successors](super::actions) that are known,
+//! 2. numbers the others,
 //! 3. evaluates the properties on the new ones, while they are still in the processor's cache,
 //! 4. and drops the states that it has expanded.
 //!

@@ -173,11 +173,12 @@ impl Machine {
                 },
             };
 
-            // Such a stage has a whole state.
-            if next.is_some() {
+            // `offer` has returned before its own pause, and such a stage has a whole state.
+            let taken_count = actions.taken_count();
+            if next.is_some() || taken_count.is_multiple_of(ACTIONS_PER_POLL) {
                 poll_limits(&running, &mut guard);
             }
-            others.push(Outcome { action_ix: actions.taken_count() - 1, about: (), next });
+            others.push(Outcome { action_ix: taken_count - 1, about: (), next });
         }
     }
 

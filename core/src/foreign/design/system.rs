@@ -10,13 +10,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use super::actions::Action;
+use super::actions::{Action, USUAL_ACTIONS};
 use super::code::Code;
 use super::declaration::{DeclaredFairness, Fair};
 use super::derived::Derived;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
 use super::graph::{CANDIDATES_MIN, Graph};
-use super::machine::{Machine, Outcome};
+use super::machine::{Machine, Outcome, Unchanged};
 use super::properties::{Properties, Valuation};
 use super::report_cache::ReportCache;
 use super::symmetry::SymmetryTest;
@@ -129,7 +129,7 @@ impl DesignSystem {
         let mut steps = Vec::new();
         let mut notes = Vec::new();
         let mut successors = Vec::new();
-        for Outcome { action_ix, about, next } in self.tested_outcomes(from, &stage, note) {
+        for Outcome { action_ix, about, next } in self.tested_outcomes(from, &stage, Unchanged::Dropped, note) {
             if let Some(next) = next {
                 notes.push(((next.is_outside(), next.long_hash()), about));
                 successors.push((Derived::Step(action_ix).encode(), next));
@@ -151,15 +151,18 @@ impl DesignSystem {
         &self,
         number: Word,
         stage: &Stage,
+        unchanged: Unchanged,
         note: impl Fn(Option<&dyn Action>) -> T,
     ) -> Vec<Outcome<T>> {
-        let (outcomes, has_maps) = watch(|| self.machine().outcomes(stage, note));
+        let mut outcomes = Vec::with_capacity(USUAL_ACTIONS);
+        let ((), has_maps) = watch(|| self.machine().for_each_outcome(stage, unchanged, note, |it| outcomes.push(it)));
         let repeat_count =
             if has_maps { self.repeats.count_call(hash_maps::Code::Step) } else { is_repeated(number).into() };
 
         if repeat_count > 0 {
             let first = outcomes.iter().filter_map(|outcome| Some(outcome.next.as_ref()?.long_hash())).collect();
-            require_one_result(self.machine(), stage, &first, repeat_count).unwrap_or_else(|refusal| refusal.raise());
+            require_one_result(self.machine(), stage, unchanged, &first, repeat_count)
+                .unwrap_or_else(|refusal| refusal.raise());
             forget_new_maps();
         }
         outcomes

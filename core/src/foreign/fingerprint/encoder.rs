@@ -50,12 +50,18 @@ impl Encoder {
         self.buffer.get_mut(start..self.length)
     }
 
+    /// Writes any value.
+    #[inline(always)]
+    pub(super) fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
+        T::encode(value, self);
+    }
+
     /// Writes a value of a type with a width.
     #[inline(always)]
     pub fn fixed<T: Fingerprint + ?Sized>(&mut self, value: &T) {
         if let Some(room) = self.room(T::WIDTH.bytes()) {
             room.fill(0);
-            value.write(Room(room));
+            T::write(value, Room(room));
         }
     }
 
@@ -63,7 +69,7 @@ impl Encoder {
     #[inline(always)]
     pub(super) fn all<T: Fingerprint>(&mut self, items: &[T]) {
         if !T::WIDTH.is_fixed() {
-            items.iter().for_each(|item| item.encode(self));
+            items.iter().for_each(|item| self.put(item));
         } else if let Some(room) = self.room(T::WIDTH.bytes() * items.len()) {
             T::write_all(items, Room(room));
         }
@@ -108,7 +114,7 @@ impl Encoder {
     pub(super) fn in_order(&mut self, items: impl ExactSizeIterator<Item: Fingerprint>) {
         self.number(items.len() as u64);
         for item in items {
-            item.encode(self);
+            self.put(&item);
         }
     }
 

@@ -61,13 +61,14 @@ pub trait Fingerprint {
     #[doc(hidden)]
     const WIDTH: Width = Width::VARIABLE;
 
-    /// Only the derive may write these methods.
+    /// Only the derive may write these functions. None is a method, because that would hide a method of the user which has
+    /// its name and takes `&mut self`.
     #[doc(hidden)]
-    fn encode(&self, encoder: &mut Encoder);
+    fn encode(this: &Self, encoder: &mut Encoder);
 
     /// The same for a type with a width. `room` is that long, and has only zeros.
     #[doc(hidden)]
-    fn write(&self, _room: Room<'_>) {
+    fn write(_this: &Self, _room: Room<'_>) {
         unreachable!("the type has no width");
     }
 
@@ -85,10 +86,10 @@ pub trait Fingerprint {
     /// Starts to bring the value's heap memory into the processor's cache. It may leave out any part.
     #[doc(hidden)]
     #[inline(always)]
-    fn prefetch(&self) {}
+    fn prefetch(_this: &Self) {}
 }
 
-/// The methods of a state's [`Fingerprint`], for code that must also accept states without it.
+/// The functions of a state's [`Fingerprint`], for code that must also accept states without it.
 #[derive(Debug)]
 pub struct Encoding<S> {
     pub(super) encode: fn(&S, &mut Encoder),

@@ -22,15 +22,15 @@ macro_rules! encodings {
     ($([$($generics:tt)*] $type:ty => |$value:pat_param, $encoder:pat_param| $encode:expr $(, prefetch $prefetch:expr)?;)*) => {
         $(impl<$($generics)*> Fingerprint for $type {
             #[inline]
-            fn encode(&self, encoder: &mut Encoder) {
-                let $value = self;
+            fn encode(this: &Self, encoder: &mut Encoder) {
+                let $value = this;
                 let $encoder = encoder;
                 $encode;
             }
 
             $(#[inline(always)]
-            fn prefetch(&self) {
-                let $value = self;
+            fn prefetch(this: &Self) {
+                let $value = this;
                 $prefetch;
             })?
         })*
@@ -41,13 +41,13 @@ impl Fingerprint for u8 {
     const WIDTH: Width = Width::BYTE;
 
     #[inline]
-    fn encode(&self, encoder: &mut Encoder) {
-        encoder.byte(*self);
+    fn encode(this: &Self, encoder: &mut Encoder) {
+        encoder.byte(*this);
     }
 
     #[inline(always)]
-    fn write(&self, room: Room<'_>) {
-        room.0[0] = *self;
+    fn write(this: &Self, room: Room<'_>) {
+        room.0[0] = *this;
     }
 
     #[inline(always)]
@@ -63,13 +63,13 @@ macro_rules! bytes {
             const WIDTH: Width = Width::BYTE;
 
             #[inline]
-            fn encode(&self, encoder: &mut Encoder) {
-                $to_byte(*self).encode(encoder);
+            fn encode(this: &Self, encoder: &mut Encoder) {
+                encoder.byte($to_byte(*this));
             }
 
             #[inline(always)]
-            fn write(&self, room: Room<'_>) {
-                $to_byte(*self).write(room);
+            fn write(this: &Self, room: Room<'_>) {
+                u8::write(&$to_byte(*this), room);
             }
         })*
     };
@@ -105,18 +105,18 @@ impl<T: Fingerprint, const N: usize> Fingerprint for [T; N] {
     const WIDTH: Width = T::WIDTH.times(N);
 
     #[inline]
-    fn encode(&self, encoder: &mut Encoder) {
-        encoder.all(self);
+    fn encode(this: &Self, encoder: &mut Encoder) {
+        encoder.all(this);
     }
 
     #[inline(always)]
-    fn write(&self, room: Room<'_>) {
-        T::write_all(self, room);
+    fn write(this: &Self, room: Room<'_>) {
+        T::write_all(this, room);
     }
 
     #[inline(always)]
-    fn prefetch(&self) {
-        self.iter().for_each(T::prefetch);
+    fn prefetch(this: &Self) {
+        this.iter().for_each(T::prefetch);
     }
 }
 
@@ -124,23 +124,23 @@ impl<T: Fingerprint> Fingerprint for Option<T> {
     const WIDTH: Width = Width::of_variants(&[T::WIDTH]);
 
     #[inline]
-    fn encode(&self, encoder: &mut Encoder) {
+    fn encode(this: &Self, encoder: &mut Encoder) {
         if Self::WIDTH.is_fixed() {
-            return encoder.fixed(self);
+            return encoder.fixed(this);
         }
-        self.is_some().encode(encoder);
-        self.iter().for_each(|value| value.encode(encoder));
+        encoder.put(&this.is_some());
+        this.iter().for_each(|value| encoder.put(value));
     }
 
     #[inline(always)]
-    fn write(&self, mut room: Room<'_>) {
-        room.put(&self.is_some());
-        self.iter().for_each(|value| room.put(value));
+    fn write(this: &Self, mut room: Room<'_>) {
+        room.put(&this.is_some());
+        this.iter().for_each(|value| room.put(value));
     }
 
     #[inline(always)]
-    fn prefetch(&self) {
-        self.iter().for_each(T::prefetch);
+    fn prefetch(this: &Self) {
+        this.iter().for_each(T::prefetch);
     }
 }
 
@@ -151,29 +151,29 @@ encodings! {
     [] u32 => |value, encoder| encoder.number((*value).into());
     [] u64 => |value, encoder| encoder.number(*value);
     [] usize => |value, encoder| encoder.number(*value as u64);
-    [] u128 => |value, encoder| [*value as u64, (*value >> u64::BITS) as u64].encode(encoder);
-    [] i16 => |value, encoder| value.cast_unsigned().encode(encoder);
-    [] i32 => |value, encoder| value.cast_unsigned().encode(encoder);
-    [] i64 => |value, encoder| value.cast_unsigned().encode(encoder);
-    [] isize => |value, encoder| value.cast_unsigned().encode(encoder);
-    [] i128 => |value, encoder| value.cast_unsigned().encode(encoder);
-    [] str => |text, encoder| text.as_bytes().encode(encoder);
-    [] String => |text, encoder| text.as_bytes().encode(encoder), prefetch prefetch_items(text.as_bytes());
-    [] Duration => |time, encoder| time.as_nanos().encode(encoder);
-    [] Id => |id, encoder| usize::from(*id).encode(encoder);
-    [] Ids => |ids, encoder| ids.bits().encode(encoder);
+    [] u128 => |value, encoder| encoder.put(&[*value as u64, (*value >> u64::BITS) as u64]);
+    [] i16 => |value, encoder| encoder.put(&value.cast_unsigned());
+    [] i32 => |value, encoder| encoder.put(&value.cast_unsigned());
+    [] i64 => |value, encoder| encoder.put(&value.cast_unsigned());
+    [] isize => |value, encoder| encoder.put(&value.cast_unsigned());
+    [] i128 => |value, encoder| encoder.put(&value.cast_unsigned());
+    [] str => |text, encoder| encoder.put(text.as_bytes());
+    [] String => |text, encoder| encoder.put(text.as_bytes()), prefetch prefetch_items(text.as_bytes());
+    [] Duration => |time, encoder| encoder.put(&time.as_nanos());
+    [] Id => |id, encoder| encoder.put(&usize::from(*id));
+    [] Ids => |ids, encoder| encoder.put(&ids.bits());
 
     [T: ?Sized] PhantomData<T> => |_, _| {};
     [T: Fingerprint + ?Sized] &T => |value, encoder| T::encode(value, encoder);
     [T: Fingerprint + ?Sized] Box<T> => |value, encoder| T::encode(value, encoder);
     [T: Fingerprint + ?Sized] Arc<T> => |value, encoder| T::encode(value, encoder);
     [T: Fingerprint + ToOwned + ?Sized] Cow<'_, T> => |value, encoder| T::encode(value, encoder);
-    [T: Fingerprint] Reverse<T> => |Reverse(value), encoder| value.encode(encoder);
-    [T: Fingerprint] Range<T> => |Range { start, end }, encoder| (start, end).encode(encoder);
-    [T: Fingerprint] Envelope<T> => |Envelope { src, dst, msg }, encoder| (src, dst, msg).encode(encoder);
+    [T: Fingerprint] Reverse<T> => |Reverse(value), encoder| encoder.put(value);
+    [T: Fingerprint] Range<T> => |Range { start, end }, encoder| encoder.put(&(start, end));
+    [T: Fingerprint] Envelope<T> => |Envelope { src, dst, msg }, encoder| encoder.put(&(src, dst, msg));
     [T: Fingerprint, E: Fingerprint] Result<T, E> => |result, encoder| match result {
-        Ok(value) => (0_u8, value).encode(encoder),
-        Err(error) => (1_u8, error).encode(encoder),
+        Ok(value) => encoder.put(&(0_u8, value)),
+        Err(error) => encoder.put(&(1_u8, error)),
     };
 
     [T: Fingerprint] [T] => |items, encoder| {
@@ -183,7 +183,7 @@ encodings! {
             encoder.all(items);
         }
     };
-    [T: Fingerprint] Vec<T> => |items, encoder| items.as_slice().encode(encoder), prefetch prefetch_items(items);
+    [T: Fingerprint] Vec<T> => |items, encoder| encoder.put(items.as_slice()), prefetch prefetch_items(items);
     [T: Fingerprint] VecDeque<T> => |items, encoder| encoder.in_order(items.iter()), prefetch prefetch_item(items.front());
     [T: Fingerprint] BTreeSet<T> => |items, encoder| encoder.in_order(items.iter()), prefetch prefetch_item(items.iter().next());
     [K: Fingerprint, V: Fingerprint] BTreeMap<K, V> => |map, encoder| encoder.in_order(map.iter()), prefetch {
@@ -206,24 +206,24 @@ macro_rules! tuples {
             const WIDTH: Width = Width::of_fields(&[$first::WIDTH, $($other::WIDTH),*]);
 
             #[inline]
-            fn encode(&self, encoder: &mut Encoder) {
-                let ($first, $($other),*) = self;
-                $first.encode(encoder);
-                $($other.encode(encoder);)*
+            fn encode(this: &Self, encoder: &mut Encoder) {
+                let ($first, $($other),*) = this;
+                encoder.put($first);
+                $(encoder.put($other);)*
             }
 
             #[inline(always)]
-            fn write(&self, mut room: Room<'_>) {
-                let ($first, $($other),*) = self;
+            fn write(this: &Self, mut room: Room<'_>) {
+                let ($first, $($other),*) = this;
                 room.put($first);
                 $(room.put($other);)*
             }
 
             #[inline(always)]
-            fn prefetch(&self) {
-                let ($first, $($other),*) = self;
-                $first.prefetch();
-                $($other.prefetch();)*
+            fn prefetch(this: &Self) {
+                let ($first, $($other),*) = this;
+                Fingerprint::prefetch($first);
+                $(Fingerprint::prefetch($other);)*
             }
         }
         tuples!($($other)*);

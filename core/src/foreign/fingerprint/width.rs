@@ -66,6 +66,6 @@ impl Room<'_> {
     /// Writes the next value.
     #[inline(always)]
     pub fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
-        value.write(Room(self.0.split_off_mut(..T::WIDTH.bytes()).expect("a width is the sum of its parts")));
+        T::write(value, Room(self.0.split_off_mut(..T::WIDTH.bytes()).expect("a width is the sum of its parts")));
     }
 }

@@ -57,7 +57,7 @@ const LOOKUPS_PER_REBUILD: usize = 128;
 /// It also grows once callers have had every state rebuilt so many times. A single pass over the states needs no cache.
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
-const GROWTH_PER_REBUILD: usize = 8;
+const GROWTH_PER_REBUILD: usize = 4;
 /// Fewer states are not worth a thread to free them.
 const FREED_IN_BACKGROUND_MIN: usize = 1 << 14;
 
