@@ -15,12 +15,16 @@ use crate::cli::{Error, Session};
 #[cfg(unix)]
 use crate::program::supervision::{Notes, Supervising};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// How soon a wait notices an interruption. On Unix the end of the program wakes it at once.
+const POLL_INTERVAL: Duration = Duration::from_millis(if cfg!(unix) { 50 } else { 5 });
 
 /// Waits for a program, and passes an interruption on to it.
 pub(super) fn wait(child: &mut Child, session: &Session<'_>) -> io::Result<ExitStatus> {
     #[cfg(unix)]
     let _signals = Supervising::of(child);
+    #[cfg(unix)]
+    wake_at_end_of(child);
+
     let mut has_asked = false;
     loop {
         if let Some(status) = child.try_wait()? {
@@ -32,6 +36,20 @@ pub(super) fn wait(child: &mut Child, session: &Session<'_>) -> io::Result<ExitS
         }
         std::thread::park_timeout(POLL_INTERVAL);
     }
+}
+
+/// Unparks this thread when the program ends. Polling often enough would take a fiftieth of a check's time.
+#[cfg(unix)]
+fn wake_at_end_of(child: &Child) {
+    use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+
+    let program = Pid::from_child(child);
+    let waiter = std::thread::current();
+    let _ = std::thread::Builder::new().spawn(move || {
+        // The status stays for `Child`.
+        let _ = waitid(WaitId::Pid(program), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
+        waiter.unpark();
+    });
 }
 
 /// The exit of a program that has ended its command. `None` for a code that quorate does not have.
