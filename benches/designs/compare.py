@@ -6,6 +6,7 @@ QUORATE compiles `designs.rs` twice, in a temporary folder. As a *file* it has m
 it has the system's allocator, like a release build of cargo. Both have overflow checks.
 
 The first table has speeds by CPU time, and the memory of the search, both as multiples of the library's `spawn_bfs`.
+The sides of a round share one core at the same time, so a host whose speed varies slows them all alike.
 The second has how many times as fast two threads are by the clock, which needs two idle cores.
 """
 
@@ -18,6 +19,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -101,9 +103,20 @@ class Program:
 Side = Callable[[str, int], tuple[int, Cost]]
 
 
-def medians(sides: list[tuple[Side, int]], model: str, round_count: int) -> list[Cost]:
-    """The cost of each side with its number of threads, from interleaved rounds."""
-    rounds = [[side(model, threads) for side, threads in sides] for _ in range(round_count)]
+Round = list[tuple[int, Cost]]
+
+
+def on_one_core(sides: list[Side], model: str) -> Round:
+    """Runs the sides at once, each with one thread."""
+    core = min(os.sched_getaffinity(0))
+
+    # A process inherits the cores of the thread that starts it.
+    with ThreadPoolExecutor(len(sides), initializer=os.sched_setaffinity, initargs=(0, {core})) as pool:
+        return list(pool.map(lambda side: side(model, 1), sides))
+
+
+def medians(rounds: list[Round], model: str) -> list[Cost]:
+    """The cost of each side."""
     state_counts = {state_count for results in rounds for state_count, _ in results}
     if len(state_counts) > 1:
         sys.exit(f"{model}: the sides count different numbers of states: {sorted(state_counts)}")
@@ -113,7 +126,7 @@ def medians(sides: list[tuple[Side, int]], model: str, round_count: int) -> list
         wall_seconds = median(cost.wall_seconds for cost in costs)
         return Cost("", cpu_seconds, wall_seconds, int(median(cost.peak_kib for cost in costs)))
 
-    return [middle([results[ix][1] for results in rounds]) for ix in range(len(sides))]
+    return [middle([results[ix][1] for results in rounds]) for ix in range(len(rounds[0]))]
 
 
 def print_row(*cells: str) -> None:
@@ -126,8 +139,10 @@ def print_head(title: str) -> None:
 
 
 def compare_with_stateright(sides: dict[str, Side], round_count: int) -> None:
-    with_one_thread = [(side, 1) for side in sides.values()]
-    by_model = [dict(zip(sides, medians(with_one_thread, model, round_count), strict=True)) for model in MODELS]
+    by_model = []
+    for model in MODELS:
+        rounds = [on_one_core(list(sides.values()), model) for _ in range(round_count)]
+        by_model.append(dict(zip(sides, medians(rounds, model), strict=True)))
 
     def print_ratios(title: str, name: str, base: str) -> None:
         speeds = [costs[base].cpu_seconds / costs[name].cpu_seconds for costs in by_model]
@@ -148,7 +163,7 @@ def compare_threads(sides: dict[str, Side], round_count: int) -> None:
     print()
     print_head("two threads against one")
     for name, side in sides.items():
-        pairs = [medians([(side, 1), (side, 2)], model, round_count) for model in MODELS]
+        pairs = [medians([[side(model, 1), side(model, 2)] for _ in range(round_count)], model) for model in MODELS]
         speeds = [one.wall_seconds / two.wall_seconds for one, two in pairs]
         print_row(name, *(f"{speed:.2f}" for speed in [*speeds, geometric_mean(speeds)]))
 
