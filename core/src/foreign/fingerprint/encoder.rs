@@ -4,8 +4,6 @@ use std::ops::Range;
 
 use twox_hash::XxHash3_128;
 
-use super::{Fingerprint, Room};
-
 /// A buffer for encodings.
 ///
 /// Writing never enlarges it, so that the compiler can keep the length in a register. What has no room is only counted, and
@@ -36,7 +34,7 @@ impl Encoder {
     }
 
     #[inline]
-    fn bytes(&mut self, bytes: &[u8]) {
+    pub(super) fn bytes(&mut self, bytes: &[u8]) {
         if let Some(room) = self.room(bytes.len()) {
             room.copy_from_slice(bytes);
         }
@@ -44,35 +42,10 @@ impl Encoder {
 
     /// Counts the next bytes, and returns them if they have room.
     #[inline(always)]
-    fn room(&mut self, byte_count: usize) -> Option<&mut [u8]> {
+    pub(super) fn room(&mut self, byte_count: usize) -> Option<&mut [u8]> {
         let start = self.length;
         self.length += byte_count;
         self.buffer.get_mut(start..self.length)
-    }
-
-    /// Writes any value.
-    #[inline(always)]
-    pub(super) fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
-        T::encode(value, self);
-    }
-
-    /// Writes a value of a type with a width.
-    #[inline(always)]
-    pub fn fixed<T: Fingerprint + ?Sized>(&mut self, value: &T) {
-        if let Some(room) = self.room(T::WIDTH.bytes()) {
-            room.fill(0);
-            T::write(value, Room(room));
-        }
-    }
-
-    /// Writes items without their number.
-    #[inline(always)]
-    pub(super) fn all<T: Fingerprint>(&mut self, items: &[T]) {
-        if !T::WIDTH.is_fixed() {
-            items.iter().for_each(|item| self.put(item));
-        } else if let Some(room) = self.room(T::WIDTH.bytes() * items.len()) {
-            T::write_all(items, Room(room));
-        }
     }
 
     /// Adds the encoding of a value after the earlier ones, and returns where it is.
@@ -108,20 +81,5 @@ impl Encoder {
         let encoding = self.append(value, encode);
         self.length = encoding.start;
         self.fingerprint_at(encoding)
-    }
-
-    #[inline]
-    pub(super) fn in_order(&mut self, items: impl ExactSizeIterator<Item: Fingerprint>) {
-        self.number(items.len() as u64);
-        for item in items {
-            self.put(&item);
-        }
-    }
-
-    /// Equal hash sets list their items in different orders, which the sum of their hashes does not show.
-    pub(super) fn in_any_order(&mut self, items: impl ExactSizeIterator<Item: Fingerprint>) {
-        self.number(items.len() as u64);
-        let sum = items.fold(0_u128, |sum, item| sum.wrapping_add(self.fingerprint(&item, Fingerprint::encode)));
-        self.bytes(&sum.to_le_bytes());
     }
 }

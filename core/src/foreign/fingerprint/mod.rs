@@ -89,6 +89,56 @@ pub trait Fingerprint {
     fn prefetch(_this: &Self) {}
 }
 
+impl Encoder {
+    /// Writes any value.
+    #[inline(always)]
+    fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
+        T::encode(value, self);
+    }
+
+    /// Writes a value of a type with a width.
+    #[inline(always)]
+    pub fn fixed<T: Fingerprint + ?Sized>(&mut self, value: &T) {
+        if let Some(room) = self.room(T::WIDTH.bytes()) {
+            room.fill(0);
+            T::write(value, Room(room));
+        }
+    }
+
+    /// Writes items without their number.
+    #[inline(always)]
+    fn all<T: Fingerprint>(&mut self, items: &[T]) {
+        if !T::WIDTH.is_fixed() {
+            items.iter().for_each(|item| self.put(item));
+        } else if let Some(room) = self.room(T::WIDTH.bytes() * items.len()) {
+            T::write_all(items, Room(room));
+        }
+    }
+
+    #[inline]
+    fn in_order(&mut self, items: impl ExactSizeIterator<Item: Fingerprint>) {
+        self.number(items.len() as u64);
+        for item in items {
+            self.put(&item);
+        }
+    }
+
+    /// Equal hash sets list their items in different orders, which the sum of their hashes does not show.
+    fn in_any_order(&mut self, items: impl ExactSizeIterator<Item: Fingerprint>) {
+        self.number(items.len() as u64);
+        let sum = items.fold(0_u128, |sum, item| sum.wrapping_add(self.fingerprint(&item, Fingerprint::encode)));
+        self.bytes(&sum.to_le_bytes());
+    }
+}
+
+impl Room<'_> {
+    /// Writes the next value.
+    #[inline(always)]
+    pub fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
+        T::write(value, Room(self.0.split_off_mut(..T::WIDTH.bytes()).expect("a width is the sum of its parts")));
+    }
+}
+
 /// The functions of a state's [`Fingerprint`], for code that must also accept states without it.
 #[derive(Debug)]
 pub struct Encoding<S> {

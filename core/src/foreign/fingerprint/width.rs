@@ -3,8 +3,6 @@
 //! `(u8, Option<[u8; 2]>)` always takes four bytes, because `None` is padded with zeros. Each field then has a constant place,
 //! and the compiler can turn the encoding into a few copies.
 
-use super::Fingerprint;
-
 /// The length in bytes of every encoding of a type, if there is one.
 #[derive(Clone, Copy, Debug)]
 pub struct Width(Option<usize>);
@@ -61,11 +59,3 @@ impl Width {
 /// The bytes of an encoding with a [`Width`] that are not yet written.
 #[derive(Debug)]
 pub struct Room<'a>(pub(super) &'a mut [u8]);
-
-impl Room<'_> {
-    /// Writes the next value.
-    #[inline(always)]
-    pub fn put<T: Fingerprint + ?Sized>(&mut self, value: &T) {
-        T::write(value, Room(self.0.split_off_mut(..T::WIDTH.bytes()).expect("a width is the sum of its parts")));
-    }
-}

@@ -10,6 +10,7 @@ use std::sync::atomic::Ordering;
 use super::index::Index;
 use super::records::Record;
 use super::{INITIAL, Keep, Key, NewStage, Origin, States};
+use crate::foreign::fingerprint::Encoder;
 use crate::foreign::stage::{Stage, State};
 use crate::system::Word;
 
@@ -221,5 +222,26 @@ impl<'a> Candidates<'a> {
         if keep == Keep::Cached {
             states.window.list_as_cached(self.new.iter().map(|(number, _)| *number));
         }
+    }
+}
+
+impl States {
+    /// Numbers all successors of a state, or all initial states, in their order. Each comes with the step of its origin.
+    pub(in crate::foreign) fn number_all(
+        &self,
+        from: Word,
+        siblings: Vec<(u32, Arc<Stage>)>,
+        keep: Keep,
+    ) -> Candidates<'_> {
+        let mut encoder = Encoder::default();
+        let keys = Vec::from_iter(siblings.iter().map(|(_, stage)| self.derivation.key(stage, &mut encoder)));
+        let mut candidates = Candidates::new(self);
+        keys.iter().for_each(|key| candidates.prefetch(*key));
+
+        for ((step, stage), key) in siblings.into_iter().zip(keys) {
+            candidates.push(Origin { from, step }, key, stage);
+        }
+        candidates.number(keep);
+        candidates
     }
 }

@@ -57,7 +57,7 @@ const LOOKUPS_PER_REBUILD: usize = 128;
 /// It also grows once callers have had every state rebuilt so many times. A single pass over the states needs no cache.
 const FREE_REBUILDS: usize = 2;
 /// By so many states for each further one that is rebuilt.
-const GROWTH_PER_REBUILD: usize = 4;
+const GROWTH_PER_REBUILD: usize = 2;
 /// Fewer states are not worth a thread to free them.
 const FREED_IN_BACKGROUND_MIN: usize = 1 << 14;
 
@@ -125,20 +125,6 @@ impl States {
             fetched_count: 0.into(),
             alike_count_max: 1.into(),
         }
-    }
-
-    /// Numbers all successors of a state, or all initial states, in their order. Each comes with the step of its origin.
-    pub(super) fn number_all(&self, from: Word, siblings: Vec<(u32, Arc<Stage>)>, keep: Keep) -> Candidates<'_> {
-        let mut encoder = Encoder::default();
-        let keys = Vec::from_iter(siblings.iter().map(|(_, stage)| self.derivation.key(stage, &mut encoder)));
-        let mut candidates = Candidates::new(self);
-        keys.iter().for_each(|key| candidates.prefetch(*key));
-
-        for ((step, stage), key) in siblings.into_iter().zip(keys) {
-            candidates.push(Origin { from, step }, key, stage);
-        }
-        candidates.number(keep);
-        candidates
     }
 
     /// For how long a new state stays, if so many others have its hash. It notes that count.
