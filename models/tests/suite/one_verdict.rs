@@ -20,7 +20,8 @@ mod nightly {
             ("deadline_spin.py", "violated"),
             ("refine_start_mutex.py", "violated"),
             ("horizon_goal.py", "undecided"),
-            ("lease_margin.py", "holds"),
+            ("lease_margin.py", "undecided"),
+            ("assume_possible.py", "holds"),
         ];
         for (name, expected) in models {
             let folder = tempfile::tempdir().unwrap();

@@ -53,6 +53,7 @@ expect = { election-safety = "violated" }
 [[check]]
 name = "holds"
 params = { terms = 1, candidates = 1 }
+properties = ["election-safety", "elected", "committed"]
 
 [[check]]
 name = "too large"
@@ -81,7 +82,7 @@ mod nightly {
 
         browser.click(".brand");
         browser.click(".checks li:nth-child(2)");
-        browser.expect(".alert", "(every reachable state was seen). This is the longest witness");
+        browser.expect(".top .verdict.proved", "hold");
         browser.press(&["r"]);
         browser.expect("dialog .verdicts", "reachable");
         let lengths = browser.texts(".reachable .verdict");
@@ -94,8 +95,7 @@ mod nightly {
         browser.click(".checks li:nth-child(3)");
         browser.expect(".searching .standing", " proved; open: ");
         browser.click(".searching button");
-        browser.expect(".alert", "incomplete");
-        browser.expect(".top .verdict.warned", "undecided");
+        browser.expect(".top .verdict.warned", "undecided, because the run was interrupted");
         browser.assert_quiet();
     }
 
@@ -180,7 +180,10 @@ mod nightly {
         browser.click("dialog .truncate");
         browser.expect(".top .verdict", "No violation in this run");
 
-        browser.press(&["u", "s"]);
+        // Undoing goes back in the browser's history, which takes a moment.
+        browser.press(&["u"]);
+        browser.expect(".said", "of 8");
+        browser.press(&["s"]);
         browser.expect(".copied", "Address");
         let address = browser.text("document.querySelector('.copied input').value");
         assert!(!address.contains("token") && quorate(&["replay", &address]).contains("confirmed: all 8 steps"));
