@@ -54,7 +54,7 @@ pub(super) struct Sources<'a> {
     /// The files that it will probably read.
     pub(super) likely: Vec<PathBuf>,
     /// The compiler's version and platform, if the program depends on them. A crate chooses its toolchain, and a file does
-    /// not. Asking takes longer than a small check.
+    /// not. So an unchanged file needs no `rustc -vV`, which takes longer than a small check.
     pub(super) compiler: Option<String>,
 }
 

@@ -9,8 +9,8 @@
 //! made for speed, and describes nothing. So `replay` repeats each run with the model's own `next_state`, and a `presenter`
 //! turns its states and steps into data.
 //!
-//! `design` holds each state in a `stage`, which hides its type. It numbers these `states`, and knows them by `Hash` and `==`, or by a `fingerprint`. Actions are shown by their
-//! `Debug` text, as choices of the one node `model`.
+//! `design` holds each state in a `stage`, which hides its type. It numbers these `states`, and knows them by `Hash` and `==`,
+//! or by a `fingerprint`. Actions are shown by their `Debug` text, as choices of the one node `model`.
 
 mod actors;
 pub mod adapted;

@@ -23,7 +23,7 @@ use self::processes::{children_bytes, code_bytes, lacks_addresses, own_bytes};
 const LIMIT_BYTES_MIN: u64 = 16 << 20;
 /// Reading the size of the process takes some ten microseconds.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(2);
-/// No process grows by so much in one interval.
+/// A process is assumed to grow by less than this in one interval.
 const GROWTH_BYTES_PER_INTERVAL_MAX: u128 = 256 << 20;
 const INTERVALS_PER_SAMPLE_MAX: u128 = 16;
 
@@ -329,8 +329,8 @@ impl Meter {
     }
 }
 
-/// For how long a sample of the size counts, if the process may still grow by so much. A sample in each interval would take
-/// a fortieth of a search's time.
+/// For how long a sample of the size counts, if the process may still grow by so much. Each sample reads a file of `/proc`,
+/// so a process that is far from its limit takes fewer.
 fn lifetime_of_sample(spare_bytes: u128) -> Duration {
     if processes::has_address_limit() {
         return SAMPLE_INTERVAL;

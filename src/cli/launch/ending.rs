@@ -38,7 +38,7 @@ pub(super) fn wait(child: &mut Child, session: &Session<'_>) -> io::Result<ExitS
     }
 }
 
-/// Unparks this thread when the program ends. Polling often enough would take a fiftieth of a check's time.
+/// Unparks this thread when the program ends. So the wait needs no frequent polls, which cost CPU time.
 #[cfg(unix)]
 fn wake_at_end_of(child: &Child) {
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};

@@ -1,7 +1,7 @@
 //! How are the actions of a state taken? One by one, or all at once for the full search.
 //!
-//! One by one, each successor becomes a [`Stage`]. That allocation would double the time of a step on a small state, and
-//! the search knows most successors already. So it has them *offered* to its [`Candidates`], in a pipeline:
+//! One by one, each successor becomes a [`Stage`]. That takes an allocation, which is wasted if the search knows the
+//! successor already. So the full search *offers* the successors to its [`Candidates`], in a pipeline:
 //!
 //! 1. `next_state` computes a group of successors.
 //! 2. Their keys are computed, and the processor starts to fetch their buckets of the index.
@@ -82,7 +82,7 @@ pub(super) trait Actions<'a> {
 struct Waiting<'a, S> {
     state: S,
     origin: Origin,
-    /// These two mean nothing before their steps.
+    /// Step 2 of the pipeline sets the key, and step 3 the guess. Until then they are placeholders.
     key: Key,
     guess: Option<Guess<'a>>,
 }
@@ -105,7 +105,8 @@ pub(super) struct ModelActions<'a, M: Model> {
 
 impl<'a, M: Model<State: State + PartialEq + Hash>> ModelActions<'a, M> {
     const HAS_SMALL_STATES: bool = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= SMALL_STATE_BYTES;
-    /// One larger state takes long enough. And an allocator is fastest if a known state is freed before many others are made.
+    /// A larger state is a group by itself, because computing it takes as long as fetching a bucket. The allocator can then
+    /// also reuse the memory of a known state at once.
     const GROUP_STATES: usize = if Self::HAS_SMALL_STATES { SMALL_STATES_PER_GROUP } else { 1 };
 
     pub(super) fn new(model: &'a M, encoding: Option<Encoding<M::State>>) -> Self {

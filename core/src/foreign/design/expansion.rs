@@ -38,7 +38,8 @@ impl DesignSystem {
         // The parents whose successors were offered since the last look for hash maps.
         let mut unwatched = Vec::new();
 
-        // One rule for all states, because their numbers choose which are tested, and depend on the threads.
+        // Tested states must have the same outcomes as the others. A state's number decides whether it is tested, and
+        // numbers depend on the threads.
         let needs_outcomes = !open.is_empty() || self.symmetry.is_some();
         let unchanged = if needs_outcomes { Unchanged::Dropped } else { Unchanged::Kept };
 
@@ -79,7 +80,7 @@ impl DesignSystem {
 
     /// Tests the steps of these parents, if any has created a hash map. From then on each state is tested by itself.
     ///
-    /// One look costs as much as a step of a small state, and most models have no such maps.
+    /// Most models create no such maps, so it is cheaper to look once for a group of parents than after each.
     fn look_for_maps(&self, parents: &mut Vec<Word>) {
         if !parents.is_empty() && has_new_map() {
             self.has_steps_with_maps.store(true, Ordering::Relaxed);

@@ -173,7 +173,7 @@ impl Machine {
                 },
             };
 
-            // `offer` has returned before its own pause, and such a stage has a whole state.
+            // `offer` has returned before it could ask for a poll. A stage that is kept here also takes memory.
             let taken_count = actions.taken_count();
             if next.is_some() || taken_count.is_multiple_of(ACTIONS_PER_POLL) {
                 poll_limits(&running, &mut guard);

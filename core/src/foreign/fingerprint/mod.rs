@@ -61,8 +61,8 @@ pub trait Fingerprint {
     #[doc(hidden)]
     const WIDTH: Width = Width::VARIABLE;
 
-    /// Only the derive may write these functions. None is a method, because that would hide a method of the user which has
-    /// its name and takes `&mut self`.
+    /// Only the derive may write these functions. None of them takes `self`. If `prefetch` did, the call
+    /// `disk.prefetch()` would reach it, and not the user's own `fn prefetch(&mut self)`.
     #[doc(hidden)]
     fn encode(this: &Self, encoder: &mut Encoder);
 

@@ -1,8 +1,8 @@
 //! Which states have a certain hash? All threads read this table without a lock, while one of them adds to it.
 //!
 //! A bucket is one line of the processor's cache. Its first word has a byte for each slot, so a lookup tests all slots with
-//! a few instructions and without a branch. The last byte of that word tells most lookups that they can stop at a full
-//! bucket, as in Boost's `unordered_flat_map`.
+//! a few instructions and without a branch. The last byte of that word records which tags have overflowed into the next
+//! bucket. So most lookups read only one bucket, even if it is full.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -57,7 +57,7 @@ impl Bucket {
 
 #[inline(always)]
 fn used_count(marks: u64) -> usize {
-    // The overflow bits are above the last slot, whose own bit is set here so that a full bucket gives its size.
+    // The first free slot gives the count. A full bucket has none, so the byte after the last slot counts as free.
     ((!marks & HIGH_BITS | 0x80 << (8 * BUCKET_SLOTS)).trailing_zeros() / 8) as usize
 }
 
