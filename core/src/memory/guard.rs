@@ -23,6 +23,12 @@ pub(crate) struct GrowthGuard {
 }
 
 impl GrowthGuard {
+    /// Whether the last sample was too large. The loop should then poll as often as it can.
+    #[inline]
+    pub(crate) fn has_seen_excess(&self) -> bool {
+        self.first_excess_bytes.is_some()
+    }
+
     /// Cancels the work if the process keeps growing beyond the [`Ceiling`]. Most calls only read the clock.
     pub(crate) fn poll(&mut self) {
         let now = Instant::now();

@@ -109,10 +109,10 @@ fn signals_reach_the_program(home: &Home) {
 }
 
 /// A tree of large states, with `fan` branches down to a `depth`. With `leaks`, one step allocates without end. With
-/// `prunes`, every second branch is outside the boundary.
+/// `prunes`, every second branch is outside the boundary. With `leaf_bytes`, only the leaves are large.
 const BUSH: &str = r#"use quorate::checker::{Design, model_entry};
-quorate::params! { pub struct Bush { fan: usize = 2, in 1..=100000; depth: usize = 1, in 1..=3; leaks: bool = false;
-    prunes: bool = false; } }
+quorate::params! { pub struct Bush { fan: usize = 2, in 1..=100000; depth: usize = 1, in 1..=5; leaks: bool = false;
+    prunes: bool = false; leaf_bytes: usize = 0, in 0..=10_000_000; } }
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ballast(Vec<u8>);
 impl std::hash::Hash for Ballast { fn hash<H: std::hash::Hasher>(&self, _: &mut H) {} }
@@ -125,7 +125,8 @@ impl quorate::stateright::Model for Bush {
     }
     fn next_state(&self, (path, ballast): &Self::State, branch: usize) -> Option<Self::State> {
         if self.leaks { _ = Vec::from_iter((0..1 << 15).map(|_| { std::thread::yield_now(); vec![1_u8; 1 << 16] })); }
-        Some(([path, &[branch][..]].concat(), ballast.clone()))
+        let bytes = if self.leaf_bytes == 0 { ballast.0.len() } else if path.len() + 1 == self.depth { self.leaf_bytes } else { 0 };
+        Some(([path, &[branch][..]].concat(), Ballast(vec![1; bytes])))
     }
     fn within_boundary(&self, (path, _): &Self::State) -> bool { !self.prunes || path.iter().all(|branch| branch % 2 == 0) }
 }
@@ -152,4 +153,21 @@ fn successors_that_fill_the_memory_are_a_limit_and_a_step_that_does_so_is_an_err
         home.run(&format!("{check} {options}"), 3, "the limit on memory was reached");
     }
     home.run(&format!("{check} -p leaks=true"), 3, "`actions` or `next_state` needs more than");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn threads_stop_soon_if_the_states_of_a_wide_level_are_large() {
+    let home = Home::new();
+    home.write("bush.rs", BUSH);
+    home.run("quorate check bush.rs", 0, "holds");
+
+    let peak = "import resource, subprocess, sys; subprocess.run(sys.argv[1:]); \
+                print('KiB:', resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)";
+    let check =
+        "quorate check bush.rs -p fan=7 -p depth=5 -p leaf_bytes=4000000 --search full --memory 64M --threads 2";
+    let report = home.run(&format!("python3 -c \"{peak}\" {check}"), 0, "the limit on memory was reached");
+
+    let peak_kib: u64 = super::printed(&report, "KiB: ").parse().unwrap();
+    assert!(peak_kib < 3 << 19, "{peak_kib} KiB");
 }

@@ -204,9 +204,13 @@ impl<const N: usize> Visited for Shards<N> {
     }
 
     fn take_fresh(&mut self) -> Vec<Block> {
+        if self.numbers.is_some() {
+            let lists = self.outboxes.iter_mut().map(|outbox| std::mem::take(&mut outbox.fresh));
+            return blocks_by_thread(lists.collect());
+        }
+
         let mut keys = Vec::with_capacity(self.fresh_count());
         self.shards.iter_mut().for_each(|shard| shard.take_fresh(&mut keys));
-        self.outboxes.iter_mut().for_each(|outbox| keys.append(&mut outbox.fresh));
         let part_count = (keys.len() / WORTH_SHARING).clamp(1, self.outboxes.len());
         sort_parts(split_by_size(&mut keys, part_count), N)
     }
@@ -236,6 +240,22 @@ impl<const N: usize> Visited for Shards<N> {
     fn round_bytes(&self) -> usize {
         self.outboxes.iter().map(Outbox::bytes).sum()
     }
+}
+
+/// Cuts the numbered states that each thread has found into blocks of their own, and lets the threads' blocks take turns.
+///
+/// Threads draw numbers alternately. So sorting all of them together would shuffle the neighbours of a level, whose
+/// successors could then no longer be found in the processor's cache.
+fn blocks_by_thread<const N: usize>(mut lists: Vec<Vec<Key<N>>>) -> Vec<Block> {
+    // A small level is not worth more blocks, or another thread.
+    if lists.iter().map(Vec::len).sum::<usize>() < WORTH_SHARING {
+        return sorted_blocks(lists.concat().as_flattened_mut(), N);
+    }
+
+    let runs = parallel::map(lists.iter_mut(), |keys| sorted_blocks(keys.as_flattened_mut(), N));
+    let mut blocks = Vec::from_iter(runs.into_iter().flat_map(|run| run.into_iter().enumerate()));
+    blocks.sort_by_key(|(position_in_run, _)| *position_in_run);
+    blocks.into_iter().map(|(_, block)| block).collect()
 }
 
 /// Rearranges keys into about equal parts, each with smaller keys than the next, so that threads can sort them.

@@ -3,16 +3,16 @@
 //! One by one, each successor becomes a [`Stage`]. That takes an allocation, which is wasted if the search knows the
 //! successor already. So the full search *offers* the successors to its [`Candidates`], in a pipeline:
 //!
-//! 1. `next_state` computes a group of successors.
-//! 2. Their keys are computed, and the processor starts to fetch their buckets of the index.
-//! 3. One group later the buckets have arrived. They give a guess at each number, and the processor starts to fetch the
+//! 1. `next_state` computes a successor.
+//! 2. Its key is computed, and the processor starts to fetch its bucket of the index.
+//! 3. Some successors later the bucket has arrived. It gives a guess at the number, and the processor starts to fetch the
 //!    record or the state that confirms it.
-//! 4. Another group later, each successor is either confirmed and dropped, or kept.
+//! 4. As many successors later again, it is either confirmed and dropped, or kept.
 
 use std::any::Any;
+use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::ops::Range;
 use std::sync::Arc;
 
 use stateright::Model;
@@ -31,7 +31,7 @@ pub(super) const ACTIONS_PER_POLL: u32 = 8;
 /// A state is *small* up to this size, if it has no heap memory.
 const SMALL_STATE_BYTES: usize = 1 << 10;
 /// So many small states take about as long to compute as a bucket takes to arrive.
-const SMALL_STATES_PER_GROUP: usize = 16;
+const SMALL_STATES_PER_FETCH: usize = 12;
 
 /// An action of any model.
 pub(super) trait Action: Any + Debug {}
@@ -82,8 +82,8 @@ pub(super) trait Actions<'a> {
 struct Waiting<'a, S> {
     state: S,
     origin: Origin,
-    /// Step 2 of the pipeline sets the key, and step 3 the guess. Until then they are placeholders.
     key: Key,
+    /// Step 3 of the pipeline sets it.
     guess: Option<Guess<'a>>,
 }
 
@@ -95,19 +95,16 @@ pub(super) struct ModelActions<'a, M: Model> {
     actions: Vec<M::Action>,
     listed_count: usize,
     running_method: Option<&'static str>,
-    /// The groups in the first three steps of the pipeline.
-    computed: Vec<Waiting<'a, M::State>>,
-    keyed: Vec<Waiting<'a, M::State>>,
-    guessed: Vec<Waiting<'a, M::State>>,
+    /// The pipeline, oldest first. The last [`LAG`](Self::LAG) have no guess yet.
+    waiting: VecDeque<Waiting<'a, M::State>>,
     encoder: Encoder,
-    encodings: Vec<Range<usize>>,
 }
 
 impl<'a, M: Model<State: State + PartialEq + Hash>> ModelActions<'a, M> {
     const HAS_SMALL_STATES: bool = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= SMALL_STATE_BYTES;
-    /// A larger state is a group by itself, because computing it takes as long as fetching a bucket. The allocator can then
-    /// also reuse the memory of a known state at once.
-    const GROUP_STATES: usize = if Self::HAS_SMALL_STATES { SMALL_STATES_PER_GROUP } else { 1 };
+    /// So many successors are computed while the processor fetches something. One larger state takes long enough. The
+    /// allocator can then also reuse the memory of a known state soon.
+    const LAG: usize = if Self::HAS_SMALL_STATES { SMALL_STATES_PER_FETCH } else { 1 };
 
     pub(super) fn new(model: &'a M, encoding: Option<Encoding<M::State>>) -> Self {
         Self {
@@ -116,45 +113,38 @@ impl<'a, M: Model<State: State + PartialEq + Hash>> ModelActions<'a, M> {
             actions: Vec::with_capacity(USUAL_ACTIONS),
             listed_count: 0,
             running_method: None,
-            computed: Vec::new(),
-            keyed: Vec::new(),
-            guessed: Vec::new(),
+            waiting: VecDeque::new(),
             encoder: Encoder::default(),
-            encodings: Vec::new(),
         }
     }
 
-    /// Moves each group one step along the pipeline.
-    #[inline(never)]
-    fn advance(&mut self, candidates: &mut Candidates<'a>) {
-        for Waiting { state, origin, key, guess } in self.guessed.drain(..) {
-            candidates.push_state(origin, key, guess, state);
+    /// Moves the pipeline one step along, and adds a successor to it.
+    #[inline(always)]
+    fn add_successor(&mut self, state: M::State, origin: Origin, candidates: &mut Candidates<'a>) {
+        self.encoder.clear();
+        let encoded = self.encoding.map(|Encoding { encode, .. }| self.encoder.append(&state, encode));
+
+        if self.waiting.len() == 2 * Self::LAG {
+            self.pass_on_oldest(candidates);
         }
-        for waiting in &mut self.keyed {
+        if let Some(ix) = self.waiting.len().checked_sub(Self::LAG) {
+            let waiting = &mut self.waiting[ix];
             waiting.guess = candidates.guess(waiting.key);
         }
-        self.compute_keys(candidates);
 
-        std::mem::swap(&mut self.guessed, &mut self.keyed);
-        std::mem::swap(&mut self.keyed, &mut self.computed);
+        // Only now, because hashing bytes that were just written stalls the processor.
+        let key = match encoded {
+            Some(bytes) => Key::of_fingerprint(self.encoder.fingerprint_at(bytes)),
+            None => Key::of_hash(Stage::long_hash_at(&state)),
+        };
+        candidates.prefetch(key);
+        self.waiting.push_back(Waiting { state, origin, key, guess: None });
     }
 
     #[inline(always)]
-    fn compute_keys(&mut self, candidates: &Candidates<'a>) {
-        let Some(Encoding { encode, .. }) = self.encoding else {
-            for waiting in &mut self.computed {
-                waiting.key = Key::of_hash(Stage::long_hash_at(&waiting.state));
-                candidates.prefetch(waiting.key);
-            }
-            return;
-        };
-
-        // All are encoded before the first is hashed. Reading bytes that were just written stalls the processor.
-        self.encoder.clear();
-        self.encodings.extend(self.computed.iter().map(|waiting| self.encoder.append(&waiting.state, encode)));
-        for (waiting, encoding) in self.computed.iter_mut().zip(self.encodings.drain(..)) {
-            waiting.key = Key::of_fingerprint(self.encoder.fingerprint_at(encoding));
-            candidates.prefetch(waiting.key);
+    fn pass_on_oldest(&mut self, candidates: &mut Candidates<'a>) {
+        if let Some(Waiting { state, origin, key, guess }) = self.waiting.pop_front() {
+            candidates.push_state(origin, key, guess, state);
         }
     }
 }
@@ -198,11 +188,7 @@ impl<'a, M: Model<State: State + PartialEq + Hash, Action: Action>> Actions<'a> 
                     return Pause::Outside(Stage::at(next));
                 }
 
-                let origin = Origin { from, step: Derived::Step(action_ix).encode() };
-                self.computed.push(Waiting { state: next, origin, key: Key::of_hash(0), guess: None });
-                if self.computed.len() == Self::GROUP_STATES {
-                    self.advance(candidates);
-                }
+                self.add_successor(next, Origin { from, step: Derived::Step(action_ix).encode() }, candidates);
             }
             self.running_method = None;
 
@@ -218,12 +204,16 @@ impl<'a, M: Model<State: State + PartialEq + Hash, Action: Action>> Actions<'a> 
     }
 
     fn waiting_count(&self) -> usize {
-        self.computed.len() + self.keyed.len() + self.guessed.len()
+        self.waiting.len()
     }
 
     fn flush(&mut self, candidates: &mut Candidates<'a>) {
-        while self.waiting_count() > 0 {
-            self.advance(candidates);
+        let guessed_count = self.waiting.len().saturating_sub(Self::LAG);
+        for waiting in self.waiting.range_mut(guessed_count..) {
+            waiting.guess = candidates.guess(waiting.key);
+        }
+        while !self.waiting.is_empty() {
+            self.pass_on_oldest(candidates);
         }
     }
 }

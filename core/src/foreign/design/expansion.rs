@@ -131,8 +131,13 @@ impl DesignSystem {
         let step_count = outcomes.len();
 
         let successors = outcomes.iter().filter_map(|outcome| outcome.next.as_ref());
-        let keys: SmallVec<Key, USUAL_ACTIONS> = successors.map(|next| expansion.key(next)).collect();
-        keys.iter().for_each(|key| expansion.candidates.prefetch(*key));
+        let mut keys = SmallVec::<Key, USUAL_ACTIONS>::new();
+        for next in successors {
+            let key = expansion.key(next);
+            expansion.recent.prefetch(key);
+            expansion.candidates.prefetch(key);
+            keys.push(key);
+        }
 
         let mut keys = keys.into_iter();
         for Outcome { action_ix, next, .. } in outcomes {

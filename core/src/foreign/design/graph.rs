@@ -30,8 +30,12 @@ use crate::{cancel, parallel};
 
 /// So many successors are numbered together, with one lock.
 pub(super) const CANDIDATES_MIN: usize = 32;
-/// The limit on memory is polled after so many new states.
-const STATES_PER_POLL: usize = 32;
+/// The same for states with heap memory. The allocator can then reuse the memory of their parents sooner.
+pub(super) const HEAP_CANDIDATES_MIN: usize = 12;
+/// The same with several threads. They pass the lock less often, and fewer lines of the cache have numbers of two threads.
+const SHARED_CANDIDATES_MIN: usize = 96;
+/// The limits on time and memory are polled after so many candidates.
+const CANDIDATES_PER_POLL: usize = 32;
 /// The engine divides a level into thousands of states. A thread that gets none of them can take at least so many of a batch.
 const SHARE_STATES_MIN: usize = 32;
 /// While so many parents are expanded, as many of the next ones are on their way to the processor's cache.
@@ -45,7 +49,7 @@ pub(super) struct Graph {
     findings: Chunks<AtomicU16>,
     finding_sets: Interner<PropertySet>,
     pub(super) log: StepLog,
-    /// So many candidates are enough to number them.
+    /// With one thread, so many candidates are enough to number them.
     candidates_min: usize,
     /// By thread. It is `None` while that thread uses it.
     workspaces: Chunks<Mutex<Option<Box<Workspace>>>>,
@@ -147,24 +151,31 @@ impl RecordedSteps for Graph {
 struct Workspace {
     encoder: Encoder,
     recent: RecentSuccessors,
-    growth: Growth,
+    limits: Limits,
 }
 
-/// Watches the memory that the new states of one thread take.
+/// Polls the limits for one thread.
 #[derive(Default)]
-struct Growth {
+struct Limits {
     guard: GrowthGuard,
-    unpolled_count: usize,
+    /// After so many more candidates it polls again.
+    candidates_left: usize,
 }
 
-impl Growth {
+impl Limits {
+    /// Counts candidates, and cancels the work if it is time to poll and a limit is reached.
     #[inline]
-    fn add(&mut self, state_count: usize) {
-        self.unpolled_count += state_count;
-        if self.unpolled_count >= STATES_PER_POLL {
-            self.unpolled_count = 0;
-            self.guard.poll();
+    fn count(&mut self, candidate_count: usize) {
+        self.candidates_left = self.candidates_left.saturating_sub(candidate_count);
+        if self.candidates_left == 0 {
+            self.poll();
         }
+    }
+
+    fn poll(&mut self) {
+        cancel::point();
+        self.guard.poll();
+        self.candidates_left = if self.guard.has_seen_excess() { 0 } else { CANDIDATES_PER_POLL };
     }
 }
 
@@ -175,9 +186,13 @@ pub(super) struct Expansion<'a> {
     pub(super) parents: &'a [Word],
     actions: Box<dyn Actions<'a> + 'a>,
     pub(super) candidates: Candidates<'a>,
+    /// So many of them are enough to number them.
+    candidates_min: usize,
     encoder: &'a mut Encoder,
     pub(super) recent: &'a mut RecentSuccessors,
-    growth: &'a mut Growth,
+    limits: &'a mut Limits,
+    /// How many of the candidates `limits` has counted.
+    counted_count: usize,
     /// The next parents in reverse order, each if it is in memory.
     fetched: Vec<Option<Arc<Stage>>>,
     /// The parents whose successors are all among the candidates.
@@ -198,9 +213,11 @@ impl<'a> Expansion<'a> {
             parents,
             actions: graph.machine.code.actions(),
             candidates: Candidates::new(graph),
+            candidates_min: if parallel::thread_count() > 1 { SHARED_CANDIDATES_MIN } else { graph.candidates_min },
             encoder: &mut workspace.encoder,
             recent: &mut workspace.recent,
-            growth: &mut workspace.growth,
+            limits: &mut workspace.limits,
+            counted_count: 0,
             fetched: Vec::with_capacity(FETCHED_STATES),
             expanded: Vec::with_capacity(CANDIDATES_MIN),
             steps: Vec::with_capacity(4 * parents.len()),
@@ -285,15 +302,18 @@ impl<'a> Expansion<'a> {
     /// Notes that a parent has no further outcomes. Returns whether it is time to [number](Self::number) the candidates.
     #[inline]
     pub(super) fn finish(&mut self, state_ix: usize) -> bool {
+        // A parent without successors takes time too.
+        self.limits.count((self.sources.len() - self.counted_count).max(1));
+        self.counted_count = self.sources.len();
+
         self.expanded.push(self.parents[state_ix]);
-        self.sources.len().max(self.expanded.len()) >= self.graph.candidates_min
+        self.sources.len().max(self.expanded.len()) >= self.candidates_min
     }
 
     /// Numbers the candidates, shows them to `look`, and drops their parents.
     pub(super) fn number(&mut self, look: impl FnOnce(&Candidates<'_>)) {
-        cancel::point();
         self.actions.flush(&mut self.candidates);
-        self.number_candidates();
+        self.candidates.number(Keep::UntilExpanded);
         for (&state_ix, &to) in self.sources.iter().zip(&self.candidates.numbers) {
             if to != self.parents[usize::from(state_ix)] {
                 self.steps.push((state_ix, to));
@@ -301,6 +321,7 @@ impl<'a> Expansion<'a> {
             }
         }
         self.sources.clear();
+        self.counted_count = 0;
 
         self.graph.release(&self.expanded);
         self.expanded.clear();
@@ -313,7 +334,8 @@ impl<'a> Expansion<'a> {
         debug_assert!(self.sources.is_empty(), "there are no candidates");
         let key = self.key(&stage);
         self.candidates.push(origin, key, stage);
-        self.number_candidates();
+        self.candidates.number(Keep::UntilExpanded);
+        self.limits.count(1);
 
         let number = self.candidates.numbers[0];
         if !self.candidates.new.is_empty() {
@@ -321,10 +343,5 @@ impl<'a> Expansion<'a> {
         }
         self.candidates.clear();
         number
-    }
-
-    fn number_candidates(&mut self) {
-        self.candidates.number(Keep::UntilExpanded);
-        self.growth.add(self.candidates.new.len());
     }
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use hashbrown::HashTable;
+use prefetch_index::prefetch_index;
 
 use crate::foreign::stage::Stage;
 use crate::foreign::states::Key;
@@ -24,6 +25,12 @@ pub(super) struct RecentSuccessors {
 }
 
 impl RecentSuccessors {
+    /// Prepares the processor's cache for looking a key up.
+    #[inline]
+    pub(super) fn prefetch(&self, key: Key) {
+        prefetch_index(&self.by_fingerprint, slot_of(key));
+    }
+
     #[inline]
     pub(super) fn representative_of(&self, key: Key, state: &Arc<Stage>) -> Option<Word> {
         if key.is_fingerprint {

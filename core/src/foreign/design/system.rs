@@ -15,7 +15,7 @@ use super::code::Code;
 use super::declaration::{DeclaredFairness, Fair};
 use super::derived::Derived;
 use super::flaws::{require_consistent_fairness, require_one_result, two_results};
-use super::graph::{CANDIDATES_MIN, Graph};
+use super::graph::{CANDIDATES_MIN, Graph, HEAP_CANDIDATES_MIN};
 use super::machine::{Machine, Outcome, Unchanged};
 use super::properties::{Properties, Valuation};
 use super::report_cache::ReportCache;
@@ -88,8 +88,9 @@ pub(super) struct DesignSystem {
 impl DesignSystem {
     pub(super) fn new(machine: Machine, properties: Properties, uses_symmetry: bool, repeats: Repeats) -> Self {
         let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
+        let candidates_min = if machine.code.has_heap_states() { HEAP_CANDIDATES_MIN } else { CANDIDATES_MIN };
         Self {
-            states: Graph::new(machine, CANDIDATES_MIN),
+            states: Graph::new(machine, candidates_min),
             symmetry: uses_symmetry.then(SymmetryTest::default),
             graph: decides_liveness.then(StoredGraph::default),
             classes: Interner::default(),

@@ -143,10 +143,13 @@ impl<'a> Candidates<'a> {
         found.map_or(miss, Lookup::Known)
     }
 
-    #[inline]
+    #[inline(always)]
     fn push_unknown(&mut self, origin: Origin, key: Key, stage: Arc<Stage>, lookup: &Lookup) {
         let list = if let Lookup::Unsure = lookup { &mut self.unsure } else { &mut self.unknown };
-        list.push(Unknown { candidate_ix: self.numbers.len(), key, origin, stage, alike_count: 0 });
+        let candidate_ix = self.numbers.len();
+
+        // This writes the fields in place. `push` copies them from the stack, which stalls the processor.
+        list.extend(std::iter::once_with(|| Unknown { candidate_ix, key, origin, stage, alike_count: 0 }));
         self.numbers.push(INITIAL);
     }
 
