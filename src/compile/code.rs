@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::cargo;
 use super::config::Configuration;
 use super::direct::{self, Built, Sources};
 use super::error::{BuildError, NeedsCargo};
 use super::package::{MANIFEST, Package, WITHOUT_ORIGINAL};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
+use super::{cargo, machine};
 use crate::text::file_kind::is_rust;
 use crate::text::visible::visible;
 
@@ -114,8 +114,9 @@ impl Code {
             Self::File(file) => Recipe::of_file(file)?,
         };
 
-        // Each of the two programs has its own place in the cache, because commands for both may run at once.
-        let mut key = key.to_owned();
+        // Each kind of machine has its own place in the cache. So have a fork's two programs, because commands for both
+        // may run at once.
+        let mut key = format!("{key} {:?}", machine::options());
         if matches!(self, Self::Crate(package) if package.has_optional_original()) {
             if needs_original {
                 key += " with its original";

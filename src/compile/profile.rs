@@ -3,6 +3,7 @@
 use toml_edit::Item;
 
 use super::error::NeedsCargo;
+use super::machine;
 use super::package::Package;
 use crate::project::profile::{Variables, variable};
 
@@ -16,14 +17,16 @@ const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
 /// The options for the file of a design. Without link-time optimisation, nothing is inlined from one unit into another. The
-/// threshold is three times the usual one, so that cloning and dropping a collection is inlined too.
+/// threshold is three times the usual one, so that cloning and dropping a collection is inlined too. The collections
+/// of a state are short, so unrolling their loops would only cost time.
 ///
 /// `-Cdebug-assertions` would also make the collections of `std` test their own unsafe code, which slows each step. The
 /// `cfg` alone keeps the user's `debug_assert!`.
-const OF_DESIGN: [&str; 6] = [
+const OF_DESIGN: [&str; 7] = [
     "-Copt-level=3",
     "-Ccodegen-units=1",
     "-Cllvm-args=-inline-threshold=825",
+    "-Cllvm-args=-unroll-runtime=false",
     "-Coverflow-checks=true",
     "--cfg=debug_assertions",
     "--allow=explicit_builtin_cfgs_in_flags",
@@ -40,7 +43,7 @@ pub(super) fn is_known(key: &str) -> bool {
 /// every step of the search.
 pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
     let own = if has_design {
-        OF_DESIGN.map(str::to_owned).to_vec()
+        OF_DESIGN.into_iter().chain(machine::options()).map(str::to_owned).collect::<Vec<_>>()
     } else {
         ["-Copt-level=1".to_owned()].into_iter().chain(options_of_checks()).collect()
     };

@@ -1,0 +1,24 @@
+//! The options that fit the program of a design to the machine that compiles it, and on which it runs.
+
+/// On Linux the program has fixed addresses. So it need not relocate the engine's tables at each start.
+const OF_SYSTEM: Option<&str> = if cfg!(target_os = "linux") { Some("-Crelocation-model=static") } else { None };
+
+/// Machines that share a cache may differ in these, so each list needs its own build.
+pub(super) fn options() -> Vec<&'static str> {
+    OF_SYSTEM.into_iter().chain(of_processor()).collect()
+}
+
+/// With AVX2, a state is copied and compared in fewer instructions.
+#[cfg(target_arch = "x86_64")]
+fn of_processor() -> Option<&'static str> {
+    use std::arch::is_x86_feature_detected as has;
+
+    let has_vectors = has!("avx2") && has!("f16c") && has!("fma");
+    let has_scalars = has!("bmi1") && has!("bmi2") && has!("lzcnt") && has!("movbe") && has!("popcnt");
+    (has_vectors && has_scalars).then_some("-Ctarget-cpu=x86-64-v3")
+}
+
+#[cfg(not(target_arch = "x86_64"))]
+fn of_processor() -> Option<&'static str> {
+    None
+}
