@@ -2,10 +2,10 @@
 
 Usage: python3 benches/designs/compare.py QUORATE [--rounds N] [--two-threads]
 
-QUORATE compiles `designs.rs` twice, in a temporary folder. As a *file* it has mimalloc, like any design. As a *library*
-it has the system's allocator, like a release build of cargo. Both have overflow checks.
+QUORATE compiles `file.rs`, like any design. Cargo compiles `library.rs` with the defaults of `--release`, once with the
+system's allocator and once with mimalloc. That takes some minutes the first time. Both builds stay in `target/designs`.
 
-The first table has speeds by CPU time, and the memory of the search, both as multiples of the library's `spawn_bfs`.
+The first table has speeds by CPU time, and the memory of the search, both as multiples of `spawn_bfs`.
 The sides of a round share one core at the same time, so a host whose speed varies slows them all alike.
 The second has how many times as fast two threads are by the clock, which needs two idle cores.
 """
@@ -26,13 +26,31 @@ from pathlib import Path
 from statistics import geometric_mean, median
 
 FOLDER = Path(__file__).resolve().parent
+ROOT = FOLDER.parent.parent
+BUILDS = ROOT / "target/designs"
 MODELS = ["counters", "replication", "leases", "in-sync"]
 BASE = "`spawn_bfs`"
 WITH_MIMALLOC = "`spawn_bfs` with mimalloc"
 
 # Quorate starts a design with these.
 ALLOCATOR_OPTIONS = {"MIMALLOC_ALLOW_THP": "1"}
-SYSTEM_ALLOCATOR = "#[global_allocator]\nstatic ALLOCATOR: std::alloc::System = std::alloc::System;\n"
+MIMALLOC = "#[global_allocator]\nstatic ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;\n"
+
+MANIFEST = f"""\
+[package]
+name = "designs"
+edition = "2024"
+[workspace]
+[dependencies]
+quorate = {{ path = {json.dumps(str(ROOT), ensure_ascii=False)}, default-features = false }}
+mimalloc = "3"
+[[bin]]
+name = "library"
+path = "library.rs"
+[[bin]]
+name = "with-mimalloc"
+path = "with_mimalloc.rs"
+"""
 
 
 @dataclass(frozen=True)
@@ -43,11 +61,11 @@ class Cost:
     peak_kib: int
 
 
-def measured(command: list[str], folder: Path, variables: dict[str, str]) -> Cost:
+def measured(command: list[str], variables: dict[str, str]) -> Cost:
     """The cost of a command, with its children. A failure ends the bench, but a limit does not."""
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
         began = time.monotonic()
-        process = subprocess.Popen(command, cwd=folder, env={**os.environ, **variables}, stdout=output, stderr=errors)
+        process = subprocess.Popen(command, cwd=BUILDS, env={**os.environ, **variables}, stdout=output, stderr=errors)
         _, status, usage = os.wait4(process.pid, 0)
         wall_seconds = time.monotonic() - began
         process.returncode = os.waitstatus_to_exitcode(status)
@@ -59,45 +77,58 @@ def measured(command: list[str], folder: Path, variables: dict[str, str]) -> Cos
         return Cost(output.read(), usage.ru_utime + usage.ru_stime, wall_seconds, usage.ru_maxrss)
 
 
-class Program:
-    """One build of `designs.rs`. Its searches return their number of states, and their cost."""
-
-    def __init__(self, quorate: Path, folder: Path, addition: str) -> None:
-        self.quorate = quorate
-        self.folder = folder
-        self.variables = {"XDG_CACHE_HOME": str(self.folder / "cache")}
-
-        self.write("designs.rs", (FOLDER / "designs.rs").read_text() + addition)
-        self.write("models.rs", (FOLDER / "../peers/models.rs").read_text())
-        self.write("in_sync.rs", (FOLDER / "../tlc/in_sync.rs").read_text() + "pub mod reduced;\n")
-        self.write("in_sync/reduced.rs", (FOLDER / "reduced.rs").read_text())
-
-        # The first check compiles the program.
-        self.run_check("counters", "--max-depth=1")
-        self.idle_check_kib = self.run_check("counters", "--max-depth=1").peak_kib
-        self.path = max((self.folder / "cache").rglob("program"), key=os.path.getmtime)
-
-    def write(self, name: str, text: str) -> None:
-        path = self.folder / name
+def write(name: str, text: str) -> None:
+    """Leaves an unchanged file alone, because cargo would compile it again."""
+    path = BUILDS / name
+    if not path.exists() or path.read_text() != text:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
 
+
+def write_sources() -> None:
+    library = (FOLDER / "library.rs").read_text()
+    write("library.rs", library)
+    write("with_mimalloc.rs", library + MIMALLOC)
+    write("file.rs", (FOLDER / "file.rs").read_text())
+    write("Cargo.toml", MANIFEST)
+    write("Cargo.lock", (ROOT / "Cargo.lock").read_text())
+
+    # Its `main` needs the command line, which the library is built without.
+    in_sync, _, _ = (FOLDER / "../tlc/in_sync.rs").read_text().partition("fn main()")
+    write("in_sync.rs", in_sync + "pub mod reduced;\n")
+    write("in_sync/reduced.rs", (FOLDER / "reduced.rs").read_text())
+    write("models.rs", (FOLDER / "../peers/models.rs").read_text())
+
+
+class File:
+    """The command's build of `file.rs`."""
+
+    def __init__(self, quorate: Path) -> None:
+        self.quorate = quorate
+
+        # The first check compiles the program.
+        self.run_check("counters", "--max-depth=1")
+        self.idle_kib = self.run_check("counters", "--max-depth=1").peak_kib
+
     def run_check(self, model: str, *options: str) -> Cost:
-        command = [str(self.quorate), "check", model, "--load=designs.rs", "--output=json", *options]
-        return measured(command, self.folder, self.variables)
+        command = [str(self.quorate), "check", model, "--load=file.rs", "--output=json", *options]
+        return measured(command, {"XDG_CACHE_HOME": str(BUILDS / "cache")})
 
     def check(self, suffix: str, model: str, threads: int) -> tuple[int, Cost]:
+        """Returns the number of states, and the cost."""
         symmetry = ["--reduce=symmetry"] if model == "in-sync" else []
         cost = self.run_check(model + suffix, f"--threads={threads}", *symmetry)
         state_count = json.loads(cost.output)["checks"][0]["statistics"]["distinct"]
 
         # The code of the command line is no part of the search.
-        return state_count, replace(cost, peak_kib=cost.peak_kib - self.idle_check_kib)
+        return state_count, replace(cost, peak_kib=cost.peak_kib - self.idle_kib)
 
-    def side(self, side: str, model: str, threads: int) -> tuple[int, Cost]:
-        cost = measured([str(self.path), "side", side, model, str(threads)], self.folder, ALLOCATOR_OPTIONS)
-        state_count, peak_kib = map(int, cost.output.split())
-        return state_count, replace(cost, peak_kib=peak_kib)
+
+def search(binary: str, side: str, model: str, threads: int) -> tuple[int, Cost]:
+    """Runs a build of `library.rs`. Returns the number of states, and the cost."""
+    cost = measured([str(BUILDS / "release" / binary), side, model, str(threads)], ALLOCATOR_OPTIONS)
+    state_count, peak_kib = map(int, cost.output.split())
+    return state_count, replace(cost, peak_kib=peak_kib)
 
 
 Side = Callable[[str, int], tuple[int, Cost]]
@@ -168,15 +199,21 @@ def compare_threads(sides: dict[str, Side], round_count: int) -> None:
         print_row(name, *(f"{speed:.2f}" for speed in [*speeds, geometric_mean(speeds)]))
 
 
-def compare(quorate: Path, folder: Path, round_count: int, has_two_threads: bool) -> None:
-    file = Program(quorate, folder / "file", "")
-    library = Program(quorate, folder / "library", SYSTEM_ALLOCATOR)
-    theirs: dict[str, Side] = {BASE: partial(library.side, "spawn_bfs"), WITH_MIMALLOC: partial(file.side, "spawn_bfs")}
+def compare(quorate: Path, round_count: int, has_two_threads: bool) -> None:
+    write_sources()
+    build = ["cargo", "build", "--release", "--target-dir=.", "--config=build.warnings='allow'"]
+    subprocess.run(build, cwd=BUILDS, check=True)
+    file = File(quorate)
+
+    theirs: dict[str, Side] = {
+        BASE: partial(search, "library", "spawn_bfs"),
+        WITH_MIMALLOC: partial(search, "with-mimalloc", "spawn_bfs"),
+    }
     ours: dict[str, Side] = {
         "a file with fingerprints": partial(file.check, "-derive"),
         "a file with `==`": partial(file.check, ""),
-        "`.quorate()` with fingerprints": partial(library.side, "derive"),
-        "`.quorate()` with `==`": partial(library.side, "quorate"),
+        "`.quorate()` with fingerprints": partial(search, "library", "derive"),
+        "`.quorate()` with `==`": partial(search, "library", "quorate"),
     }
 
     compare_with_stateright(theirs | ours, round_count)
@@ -192,8 +229,7 @@ def main() -> None:
     options = parser.parse_args()
     quorate = Path(shutil.which(options.quorate) or parser.error(f"{options.quorate} is not a program")).resolve()
 
-    with tempfile.TemporaryDirectory() as folder:
-        compare(quorate, Path(folder), options.rounds, options.two_threads)
+    compare(quorate, options.rounds, options.two_threads)
 
 
 if __name__ == "__main__":
