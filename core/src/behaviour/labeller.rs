@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reaction, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
+use crate::store::long_hash_of;
 use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
 
 /// A node in a state of the cluster. `None` if a handler of it has failed.
@@ -15,8 +16,8 @@ type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
 struct Lookup<'a> {
     view_of: ViewOf<'a>,
     behaviour: &'a dyn Behaviour,
-    /// The numbers of states and storages.
-    numbers: FxHashMap<(Kind, Value), u32>,
+    /// The numbers of states and storages, by the hash of their value. All those values together may not fit the memory.
+    numbers: FxHashMap<(Kind, u64), Vec<u32>>,
     /// Messages, timers and options. Several inputs have one value if they differ in sender, receiver or choice.
     inputs: FxHashMap<(Labelled, Value), Vec<Input>>,
 }
@@ -28,7 +29,7 @@ impl dyn Behaviour + '_ {
         let mut lookup = Lookup { view_of, behaviour: self, numbers, inputs };
         for kind in [Kind::State, Kind::Storage, Kind::Message, Kind::Timer, Kind::Options] {
             for number in 0..self.data().count(kind) as u32 {
-                let value = self.value(kind, number).with_names(&|id| lookup.name(id));
+                let value = lookup.value(kind, number);
                 let mut add = |what, value, input| lookup.inputs.entry((what, value)).or_default().push(input);
                 match (kind, value) {
                     (Kind::Message, value) => add(Labelled::Message, value, Input::Message(number)),
@@ -38,7 +39,7 @@ impl dyn Behaviour + '_ {
                             add(Labelled::Choice, value, Input::Option { options: number, place });
                         }
                     }
-                    (_, value) => drop(lookup.numbers.entry((kind, value)).or_insert(number)),
+                    (_, value) => lookup.numbers.entry((kind, long_hash_of(&value))).or_default().push(number),
                 }
             }
         }
@@ -49,6 +50,16 @@ impl dyn Behaviour + '_ {
 impl Lookup<'_> {
     fn name(&self, id: usize) -> Option<String> {
         self.behaviour.outline().members.get(id).map(|member| member.name.clone())
+    }
+
+    fn value(&self, kind: Kind, number: u32) -> Value {
+        self.behaviour.value(kind, number).with_names(&|id| self.name(id))
+    }
+
+    /// The first state or storage with this value.
+    fn number(&self, kind: Kind, value: &Value) -> Option<u32> {
+        let alike = self.numbers.get(&(kind, long_hash_of(value)))?;
+        alike.iter().copied().find(|number| self.value(kind, *number) == *value)
     }
 
     fn node(&self, name: &str) -> Option<usize> {
@@ -63,7 +74,7 @@ impl Lookup<'_> {
 
     fn view(&self, node: &NodeSnapshot) -> Option<NodeView> {
         let number = |kind, value: &Option<Value>| match value {
-            Some(value) => self.numbers.get(&(kind, value.clone())).copied().map(Some),
+            Some(value) => self.number(kind, value).map(Some),
             None => Some(None),
         };
         Some(NodeView::new(number(Kind::State, &node.state)?, number(Kind::Storage, &node.storage)?))

@@ -171,19 +171,11 @@ fn value(graphs: &NodeGraphs, kind: Kind, number: u32) -> Value {
 /// The key and the value of an option, by its index among all options of the node.
 fn option(graphs: &NodeGraphs, node: &NodeState, index: u32) -> (String, Value) {
     let (choice, place) = graphs.lists().option(node, index).expect("the option index is in range");
-    (key(graphs, &choice), options_of(graphs, choice.options).swap_remove(place as usize))
+    (key(graphs, &choice), graphs.shown_options(choice.options)[place as usize].clone())
 }
 
 fn key(graphs: &NodeGraphs, choice: &OpenChoice) -> String {
     graphs.behaviour().data().key(choice.key).to_owned()
-}
-
-/// The options of an open choice.
-fn options_of(graphs: &NodeGraphs, number: u32) -> Vec<Value> {
-    match value(graphs, Kind::Options, number) {
-        Value::Seq(options) => options,
-        other => vec![other],
-    }
 }
 
 fn in_flight(graphs: &NodeGraphs, node: usize, message: u32) -> InFlight {
@@ -205,7 +197,7 @@ fn node_snapshot(words: &Words, node: usize, state_words: &[Word]) -> NodeSnapsh
         Pace::Going | Pace::Resumed | Pace::Cut => (false, None),
         Pace::Paused { left } => (true, left),
     };
-    let choice = |open: &OpenChoice| (key(graphs, open), options_of(graphs, open.options));
+    let choice = |open: &OpenChoice| (key(graphs, open), graphs.shown_options(open.options).to_vec());
     let fallback = lists.loose_saves(state).first();
     NodeSnapshot {
         name: graphs.name(node).to_owned(),

@@ -257,18 +257,16 @@ impl Code {
 fn actions(system: &dyn Explain, state: &[Word]) -> Vec<Action> {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
-    (0..successors.len()).map(|index| system.action(state, index).written()).collect()
+    system.actions(state, successors.len()).written()
 }
 
 fn marks(system: &dyn Explain, state: &[Word]) -> Vec<u16> {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
-    let of = |index| match system.action(state, index) {
-        // Global actions have no values to normalise, and there may be hundreds of partitions.
-        action if action.nodes().is_empty() => mark(&action),
-        action => mark(&action.written()),
-    };
-    (0..successors.len()).map(of).collect()
+
+    // Global actions have no values to normalise, and there may be hundreds of partitions.
+    let of = |action: Action| if action.nodes().is_empty() { mark(&action) } else { mark(&action.written()) };
+    system.actions(state, successors.len()).into_iter().map(of).collect()
 }
 
 fn mark(action: &Action) -> u16 {

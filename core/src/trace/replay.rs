@@ -197,10 +197,10 @@ fn transitions(system: &dyn Explain, states: &[State]) -> Vec<Transition> {
     let mut transitions = Vec::new();
     for (from, state) in states.iter().enumerate() {
         system.successors(state, &mut successors);
-        for (index, successor) in successors.iter().enumerate() {
+        let actions = system.actions(state, successors.len());
+        for (index, (successor, action)) in successors.iter().zip(actions).enumerate() {
             let mut to = state.clone();
             successor.apply(&mut to);
-            let action = system.action(state, index);
             let goes_on = successor.is_onward();
             transitions.push(Transition { from, index, json: json(&action), action: action.written(), to, goes_on });
         }

@@ -13,6 +13,7 @@ mod flags;
 mod formats;
 mod incidents;
 mod labels;
+mod large_values;
 mod locks;
 mod manual;
 mod replay;

@@ -22,6 +22,22 @@ const LISTED_MAX: usize = 5;
 const WHOLE_STATES_MIN: usize = 16;
 /// A counter with fewer values does not suggest a loop.
 const COUNTED_MIN: u64 = 3;
+/// Converting so much plain data takes a few seconds. A model with more gets no census.
+const READ_BYTES_MAX: usize = 1 << 31;
+
+/// Converts the values of a model to plain data, up to [`READ_BYTES_MAX`].
+struct Reader<'a> {
+    graphs: &'a NodeGraphs,
+    bytes_left: usize,
+}
+
+impl Reader<'_> {
+    fn value(&mut self, kind: Kind, number: u32) -> Option<Value> {
+        let value = self.graphs.behaviour().value(kind, number);
+        self.bytes_left = self.bytes_left.checked_sub(value.bytes())?;
+        Some(value)
+    }
+}
 
 /// Counts the values that a search has produced. `complete` is its number of states, if it has seen all.
 pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> Option<Census> {
@@ -29,8 +45,11 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
     let (last, earlier) = whole.map(|whole| (whole.clone(), whole)).or_else(|| levels.last_and_earlier())?;
     let earlier = if complete.is_some() { last.clone() } else { earlier };
     let graphs = words.graphs();
-    let fields = fields(graphs, &last, &earlier);
-    let messages = messages(graphs, &last, &earlier);
+
+    let mut reader = Reader { graphs, bytes_left: READ_BYTES_MAX };
+    let fields = fields(&mut reader, &last, &earlier)?;
+    let messages = messages(&mut reader, &last, &earlier)?;
+
     let growing = growing(fields.iter().chain(&messages));
     let [only_facts, only_saves] = idle_deliveries(graphs, &last).map(largest);
     // There each delivery counts as a fact, whatever the recorders do with it.
@@ -121,7 +140,8 @@ fn roles(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
     most.into_iter().chain(histories).map(|(name, [now, before])| variety(name.to_owned(), now, before)).collect()
 }
 
-fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+fn fields(reader: &mut Reader<'_>, last: &Sizes, earlier: &Sizes) -> Option<Vec<Variety>> {
+    let graphs = reader.graphs;
     let mut volatile = Tally::default();
     let mut saved = Tally::default();
     let mut seen = BTreeSet::new();
@@ -136,25 +156,21 @@ fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
                     [(Kind::State, view.state, &mut volatile), (Kind::Storage, view.storage, &mut saved)]
                 {
                     if let Some(number) = number.filter(|number| seen.insert((role, kind as u8, *number))) {
-                        tally.add_fields(
-                            role,
-                            &for_readers(graphs, node, graphs.behaviour().value(kind, number)),
-                            is_late,
-                        );
+                        tally.add_fields(role, &for_readers(graphs, node, reader.value(kind, number)?), is_late);
                     }
                 }
             }
         }
     }
     for history in 0..last.histories {
-        let value = graphs.behaviour().value(Kind::History, graphs.history(history as u32));
+        let value = reader.value(Kind::History, graphs.history(history as u32))?;
         volatile.add_fields("history", &value, history >= earlier.histories);
     }
     // Most saved fields are copies of volatile ones.
     let saved = saved.into_varieties().filter(|field| !volatile.has(&field.name));
     let mut all: Vec<Variety> = saved.map(|field| Variety { name: saved_name(&field.name), ..field }).collect();
     all.splice(..0, volatile.into_varieties());
-    all
+    Some(all)
 }
 
 fn counters(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
@@ -171,16 +187,17 @@ fn counters(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> 
     tally.into_varieties().filter(|it| it.is_growing && it.values >= COUNTED_MIN).collect()
 }
 
-fn messages(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+fn messages(reader: &mut Reader<'_>, last: &Sizes, earlier: &Sizes) -> Option<Vec<Variety>> {
+    let graphs = reader.graphs;
     let mut tally = Tally::default();
     for (node, sizes) in last.nodes.iter().enumerate() {
         for message in 0..sizes.messages {
-            let value = graphs.behaviour().value(Kind::Message, graphs.message(node, message as u32).message);
+            let value = reader.value(Kind::Message, graphs.message(node, message as u32).message)?;
             let kind = graphs.behaviour().name_for_readers(node, &kind_of(&value));
             tally.add(&kind, &value, message >= earlier.nodes[node].messages);
         }
     }
-    tally.into_varieties().collect()
+    Some(tally.into_varieties().collect())
 }
 
 fn kind_of_message(graphs: &NodeGraphs, node: usize, message: u32) -> String {

@@ -68,13 +68,13 @@ pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, 
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
-use crate::behaviour::{Behaviour, Input, Reaction};
+use crate::behaviour::{Behaviour, Input, Kind, Reaction};
 use crate::hash_maps::Repeats;
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
 use crate::store::memo::PairMemo;
 use crate::store::{Chunks, Interner};
-use crate::system::Word;
+use crate::system::{Value, Word};
 
 /// The work of one call of compiled code, and of code in another process, in steps of the full search.
 const CALL_WORK: u64 = 60;
@@ -128,6 +128,8 @@ pub(crate) struct NodeGraphs {
     real_nodes: OnceLock<bool>,
     /// What handlers did during the search, if there are real nodes. It saves rebuilding them for the test of twins.
     real_reactions: Mutex<Reactions>,
+    /// The options that were last shown, by their number in the behaviour. A report asks for each of them in turn.
+    shown_options: Mutex<Option<(u32, Arc<[Value]>)>>,
     /// The key under which running handlers are registered.
     running_key: u16,
 }
@@ -159,10 +161,26 @@ impl NodeGraphs {
             asymmetry: OnceLock::new(),
             real_nodes: OnceLock::new(),
             real_reactions: Mutex::default(),
+            shown_options: Mutex::default(),
             running_key: running::key(behaviour.outline().protocol),
             rules,
             behaviour,
         }
+    }
+
+    /// The options with this number in the behaviour, as plain data with the names of nodes.
+    pub(super) fn shown_options(&self, number: u32) -> Arc<[Value]> {
+        if let Some((_, options)) = self.shown_options.lock().as_ref().filter(|(last, _)| *last == number) {
+            return Arc::clone(options);
+        }
+
+        let options: Arc<[Value]> = match self.behaviour.value(Kind::Options, number).with_names(&|id| self.name_of(id))
+        {
+            Value::Seq(options) => options.into(),
+            other => [other].into(),
+        };
+        *self.shown_options.lock() = Some((number, Arc::clone(&options)));
+        options
     }
 
     /// Notes that this thread runs a condition or the history, so that a limit can end a check in which that hangs.

@@ -148,7 +148,7 @@ impl Translation<'_> {
 fn actions(system: &dyn Explain, state: &[Word]) -> Vec<Action> {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
-    (0..successors.len()).map(|index| system.action(state, index)).collect()
+    system.actions(state, successors.len())
 }
 
 /// The state that the step `index` leads to.

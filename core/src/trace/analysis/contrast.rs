@@ -192,7 +192,8 @@ fn taking(system: &dyn Explain, here: &[Word], action: &Action, likeness: Likene
         });
         with_target.collect()
     };
-    let current = |index| Some(system.action(here, index));
+    let actions = system.actions(here, successors.len());
+    let current = |index: usize| Some(actions[index].clone());
     let mut taken = alike(Likeness::Exact, &current);
     if taken.is_empty() {
         taken = alike(likeness, &current);
@@ -242,7 +243,7 @@ fn part(
             None if taken.is_empty() => {
                 let mut successors = Successors::default();
                 system.successors(&here, &mut successors);
-                let possible: Vec<Action> = (0..successors.len()).map(|index| system.action(&here, index)).collect();
+                let possible = system.actions(&here, successors.len());
                 let nearest = nearest(&recorded.action, &possible.written()).cloned();
                 return Some(Contrast::NotPossible { step: ix + 1, action: recorded.action.clone(), nearest });
             }
