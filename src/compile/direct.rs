@@ -7,13 +7,13 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
-use super::allocator;
 use super::cache::{BuildFolder, MODELS, digest, time_of_command};
 use super::engine::{Engine, assignment};
 use super::error::BuildError;
 use super::inputs::{Before, Inputs};
-use super::recipe::Recipe;
+use super::recipe::{Priority, Recipe};
 use super::tools::Tools;
+use super::{allocator, linker};
 use crate::text::style::{FAINT, paint};
 use crate::text::visible::visible;
 
@@ -108,8 +108,14 @@ fn compile(
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
     let _ = writeln!(tools.log, "{}", paint(FAINT, format!("compiling {}", visible(&recipe.title))));
 
+    let mut for_inlining = Vec::new();
     if engine.has(allocator::LIBRARY) && allocator::is_wanted(likely) {
-        add_allocator(&mut engine, folder, cache, tools)?;
+        if recipe.priority == Priority::FastSearch {
+            let mut probe = tools.rustc(folder);
+            probe.args(&recipe.options).args(flags_of_user(tools));
+            for_inlining = linker::options_for_inlining(probe, &out);
+        }
+        add_allocator(&mut engine, &for_inlining, folder, cache, tools)?;
     }
 
     let mut calls = Vec::new();
@@ -121,7 +127,7 @@ fn compile(
         calls.push(for_library);
         for_main.arg("--extern").arg(assignment(name, &out.join(format!("lib{name}.rlib"))));
     }
-    for_main.env("CARGO_BIN_NAME", &recipe.title).arg("--").arg(&recipe.main);
+    for_main.args(for_inlining).env("CARGO_BIN_NAME", &recipe.title).arg("--").arg(&recipe.main);
     calls.push(for_main);
 
     let mut inputs = Inputs::default();
@@ -140,6 +146,7 @@ fn compile(
 /// Compiles the crate that declares the [allocator], and puts it in the place of the engine's `quorate`.
 fn add_allocator(
     engine: &mut Engine,
+    options: &[String],
     folder: &Path,
     cache: &BuildFolder,
     tools: &mut Tools<'_>,
@@ -149,7 +156,12 @@ fn add_allocator(
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
 
     let mut rustc = tools.rustc(folder);
-    rustc.args(OPTIONS).args(["--crate-name=quorate", "--crate-type=lib", "--edition=2024", "-Copt-level=3"]);
+    rustc.args(OPTIONS).args(options).args([
+        "--crate-name=quorate",
+        "--crate-type=lib",
+        "--edition=2024",
+        "-Copt-level=3",
+    ]);
     // Both crates have one name, so their symbols need another difference.
     rustc.arg("-Cmetadata=allocator").arg("--out-dir").arg(&out).arg(cache.path.join("allocator.rs"));
     engine.offer(&["quorate", allocator::LIBRARY], &mut rustc);
@@ -164,10 +176,16 @@ fn call(recipe: &Recipe, engine: &Engine, folder: &Path, out: &Path, tools: &Too
     let mut rustc = tools.rustc(folder);
     rustc.args(OPTIONS).args(&recipe.options).args(["--crate-name", &recipe.crate_name, "--edition", &recipe.edition]);
     rustc.arg("--out-dir").arg(out);
-    rustc.args(recipe.is_incremental.then(|| assignment("-Cincremental", &out.with_file_name("incremental"))));
+    if recipe.priority == Priority::QuickBuild {
+        rustc.arg(assignment("-Cincremental", &out.with_file_name("incremental")));
+    }
     engine.offer(&recipe.dependencies, &mut rustc);
 
-    rustc.args(tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace());
+    rustc.args(flags_of_user(tools));
     rustc.envs(&recipe.variables).env("CARGO_MANIFEST_DIR", folder);
     rustc
+}
+
+fn flags_of_user<'t>(tools: &'t Tools<'_>) -> impl Iterator<Item = &'t str> {
+    tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace()
 }

@@ -16,17 +16,17 @@ pub(super) const CHECKS: [&str; 2] = ["overflow-checks", "debug-assertions"];
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
-/// The options for the file of a design. Without link-time optimisation, nothing is inlined from one unit into another. The
-/// threshold is three times the usual one, so that cloning and dropping a collection is inlined too. The collections
-/// of a state are short, so unrolling their loops would only cost time.
+/// The threshold is three times the usual one, so that cloning and dropping a collection is inlined too. The collections of a
+/// state are short, so unrolling their loops would only cost time.
+pub(super) const LLVM_OPTIONS_OF_DESIGN: [&str; 2] = ["-inline-threshold=825", "-unroll-runtime=false"];
+
+/// The compiler's options for the file of a design. It has one unit, because nothing is inlined from one into another.
 ///
 /// `-Cdebug-assertions` would also make the collections of `std` test their own unsafe code, which slows each step. The
 /// `cfg` alone keeps the user's `debug_assert!`.
-const OF_DESIGN: [&str; 7] = [
+const OF_DESIGN: [&str; 5] = [
     "-Copt-level=3",
     "-Ccodegen-units=1",
-    "-Cllvm-args=-inline-threshold=825",
-    "-Cllvm-args=-unroll-runtime=false",
     "-Coverflow-checks=true",
     "--cfg=debug_assertions",
     "--allow=explicit_builtin_cfgs_in_flags",
@@ -43,7 +43,8 @@ pub(super) fn is_known(key: &str) -> bool {
 /// every step of the search.
 pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
     let own = if has_design {
-        OF_DESIGN.into_iter().chain(machine::options()).map(str::to_owned).collect::<Vec<_>>()
+        let for_llvm = LLVM_OPTIONS_OF_DESIGN.map(|option| format!("-Cllvm-args={option}"));
+        Vec::from_iter(OF_DESIGN.into_iter().chain(machine::options()).map(str::to_owned).chain(for_llvm))
     } else {
         ["-Copt-level=1".to_owned()].into_iter().chain(options_of_checks()).collect()
     };

@@ -18,6 +18,15 @@ use crate::project::profile::Variables;
 /// The variable that makes `protocol!` add a `main` for the type that it names.
 const MAIN_FOR: &str = "QUORATE_MAIN_FOR";
 
+/// What a build is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Priority {
+    /// It reuses parts of the last build, which makes the compiler inline less.
+    QuickBuild,
+    /// It optimises everything together, with the help of the [linker](super::linker).
+    FastSearch,
+}
+
 /// The calls of the compiler for one program. Paths start at the folder of the crate or the file.
 #[derive(Debug)]
 pub(super) struct Recipe {
@@ -29,8 +38,7 @@ pub(super) struct Recipe {
     pub(super) library: Option<PathBuf>,
     pub(super) edition: String,
     pub(super) options: Vec<String>,
-    /// Whether a build reuses parts of the last one. That makes the compiler inline less, and one unit has nothing to reuse.
-    pub(super) is_incremental: bool,
+    pub(super) priority: Priority,
     pub(super) variables: BTreeMap<String, String>,
     /// Those of the engine's libraries that the code may name.
     pub(super) dependencies: Vec<&'static str>,
@@ -62,7 +70,7 @@ impl Recipe {
             library: None,
             edition: "2024".to_owned(),
             options: profile::options_of_file(has_design),
-            is_incremental: !has_design,
+            priority: if has_design { Priority::FastSearch } else { Priority::QuickBuild },
             variables,
             dependencies: LIBRARIES.to_vec(),
             origin: None,
@@ -88,7 +96,7 @@ impl Recipe {
             library: package.folder.join(LIBRARY_ROOT).is_file().then(|| LIBRARY_ROOT.into()),
             edition: edition.ok_or_else(|| NeedsCargo::Key("package.edition".to_owned()))?.to_owned(),
             options: profile::options(package, variables)?,
-            is_incremental: true,
+            priority: Priority::QuickBuild,
             variables: configuration.environment().into_iter().chain(manifest::variables(package)).collect(),
             dependencies: manifest::dependencies(package, &origin)?,
             origin: (!is_own).then_some(origin),

@@ -171,3 +171,11 @@ fn threads_stop_soon_if_the_states_of_a_wide_level_are_large() {
     let peak_kib: u64 = super::printed(&report, "KiB: ").parse().unwrap();
     assert!(peak_kib < 3 << 19, "{peak_kib} KiB");
 }
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn a_design_is_linked_also_by_a_linker_that_reads_no_bitcode() {
+    let home = Home::new();
+    home.write("bush.rs", BUSH);
+    home.run("RUSTFLAGS='-Copt-level=0 -Clink-arg=-fuse-ld=bfd' quorate check bush.rs", 0, "holds");
+}
