@@ -32,6 +32,7 @@ mod options {
     quorate::protocol! {
         pub protocol Options;
         params { count = 1 in 1..=1_000 }
+        type Msg = ();
         enum Choice { Pick(usize, Counted<0>) }
         role node: Picker { picked: usize }
         always not_first(node) { node.picked != 1 }
