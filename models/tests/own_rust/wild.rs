@@ -164,8 +164,9 @@ fn threads_stop_soon_if_the_states_of_a_wide_level_are_large() {
 
     let peak = "import resource, subprocess, sys; subprocess.run(sys.argv[1:]); \
                 print('KiB:', resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)";
-    let check =
-        "quorate check bush.rs -p fan=7 -p depth=5 -p leaf_bytes=4000000 --search full --memory 64M --threads 2";
+    // The program runs by itself. Under a supervisor it may also end because one slow call has seen it grow.
+    let options = "-p fan=7 -p depth=5 -p leaf_bytes=4000000 --search full --memory 64M --threads 2";
+    let check = format!(".cache/quorate/models/*/program check bush {options}");
     let report = home.run(&format!("python3 -c \"{peak}\" {check}"), 0, "the limit on memory was reached");
 
     let peak_kib: u64 = super::printed(&report, "KiB: ").parse().unwrap();
