@@ -114,8 +114,8 @@ impl Code {
             Self::File(file) => Recipe::of_file(file)?,
         };
 
-        // Each kind of machine has its own place in the cache. So have a fork's two programs, because commands for both
-        // may run at once.
+        // Builds that may be in use at once need separate places in the cache: those for different processors, and a fork
+        // with and without its original.
         let mut key = format!("{key} {:?}", machine::options());
         if matches!(self, Self::Crate(package) if package.has_optional_original()) {
             if needs_original {

@@ -8,7 +8,9 @@ use std::process::Command;
 
 use super::profile::LLVM_OPTIONS_OF_DESIGN;
 
-/// The options for both crates. They are empty if `rustc` cannot link an empty program with them, in the folder `scratch`.
+/// The options with which to compile the design and the allocator's crate, so that the linker inlines the allocator.
+///
+/// It first lets `rustc` link an empty program with them, in the folder `scratch`. If that fails, it returns no options.
 pub(super) fn options_for_inlining(mut rustc: Command, scratch: &Path) -> Vec<String> {
     let for_linker = LLVM_OPTIONS_OF_DESIGN.map(|option| format!("-Clink-arg=-Wl,-mllvm,{option}"));
     let options = Vec::from_iter(["-Clinker-plugin-lto".to_owned()].into_iter().chain(for_linker));

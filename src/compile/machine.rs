@@ -3,7 +3,7 @@
 /// On Linux the program has fixed addresses. So it need not relocate the engine's tables at each start.
 const OF_SYSTEM: Option<&str> = if cfg!(target_os = "linux") { Some("-Crelocation-model=static") } else { None };
 
-/// Machines that share a cache may differ in these, so each list needs its own build.
+/// The compiler's options for this machine. Machines that share a cache may have different ones, and then need separate builds.
 pub(super) fn options() -> Vec<&'static str> {
     OF_SYSTEM.into_iter().chain(of_processor()).collect()
 }

@@ -16,8 +16,10 @@ pub(super) const CHECKS: [&str; 2] = ["overflow-checks", "debug-assertions"];
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
-/// The threshold is three times the usual one, so that cloning and dropping a collection is inlined too. The collections of a
-/// state are short, so unrolling their loops would only cost time.
+/// LLVM's options for the file of a design.
+///
+/// The threshold for inlining is three times the usual one, so that cloning and dropping a collection is inlined too. Most
+/// collections in a state are short, so their loops are not worth unrolling.
 pub(super) const LLVM_OPTIONS_OF_DESIGN: [&str; 2] = ["-inline-threshold=825", "-unroll-runtime=false"];
 
 /// The compiler's options for the file of a design. It has one unit, because nothing is inlined from one into another.
