@@ -84,7 +84,8 @@ pub fn within<T>(deadline: Option<Instant>, work: impl FnOnce() -> T) -> Result<
     cancellable(region, work)
 }
 
-/// Like [`within`], for the short work that explains an end: it may continue for some time after a [`signal`].
+/// Like [`within`], for the short work that explains an end: it may continue for some time after a [`signal`], or
+/// from now if the signal has come already.
 ///
 /// # Errors
 /// If the work was cancelled.
@@ -93,6 +94,7 @@ pub fn with_grace<T>(
     deadline: Option<Instant>,
     work: impl FnOnce() -> T,
 ) -> Result<T, Cancelled> {
+    let after_signal = after_signal.saturating_add(SIGNALLED.get().map_or(Duration::ZERO, Instant::elapsed));
     cancellable(Region::Inside { deadline, after_signal }, work)
 }
 

@@ -62,10 +62,9 @@ pub(super) fn replay_declared(
 
         // The indices of steps differ between the forms: the recorders add steps, and the boundary removes some.
         real.successors(&state, &mut successors);
-        let (step_ix, successor) =
-            successors.iter().enumerate().find(|(step_ix, _)| real.action(&state, *step_ix) == action)?;
+        let step_ix = real.actions(&state, successors.len()).iter().position(|own| *own == action)?;
 
-        successor.apply(&mut state);
+        successors.iter().nth(step_ix)?.apply(&mut state);
         replayed.states.push(state);
         replayed.steps.push(step_ix);
     }

@@ -1,14 +1,13 @@
 //! Asks a protocol for its labels and notes.
 //!
-//! Reports have plain values, and the protocol needs its own types. The tables of a behaviour have every value that its
-//! handlers have produced, so a plain value is looked up there. A search never calls this code.
+//! Reports have plain values, and the protocol needs its own types. The tables of a behaviour have every message, timer and
+//! option that its handlers have produced, so a plain value is looked up there. A search never calls this code.
 
 use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reaction, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
-use crate::store::long_hash_of;
-use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
+use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, Value, Word};
 
 /// A node in a state of the cluster. `None` if a handler of it has failed.
 type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
@@ -16,8 +15,6 @@ type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
 struct Lookup<'a> {
     view_of: ViewOf<'a>,
     behaviour: &'a dyn Behaviour,
-    /// The numbers of states and storages, by the hash of their value. All those values together may not fit the memory.
-    numbers: FxHashMap<(Kind, u64), Vec<u32>>,
     /// Messages, timers and options. Several inputs have one value if they differ in sender, receiver or choice.
     inputs: FxHashMap<(Labelled, Value), Vec<Input>>,
 }
@@ -25,9 +22,8 @@ struct Lookup<'a> {
 impl dyn Behaviour + '_ {
     /// The labeller for the values so far. Its cost grows with their number.
     pub(crate) fn labeller<'a>(&'a self, view_of: ViewOf<'a>) -> Box<dyn Labeller + 'a> {
-        let (numbers, inputs) = Default::default();
-        let mut lookup = Lookup { view_of, behaviour: self, numbers, inputs };
-        for kind in [Kind::State, Kind::Storage, Kind::Message, Kind::Timer, Kind::Options] {
+        let mut lookup = Lookup { view_of, behaviour: self, inputs: FxHashMap::default() };
+        for kind in [Kind::Message, Kind::Timer, Kind::Options] {
             for number in 0..self.data().count(kind) as u32 {
                 let value = lookup.value(kind, number);
                 let mut add = |what, value, input| lookup.inputs.entry((what, value)).or_default().push(input);
@@ -39,7 +35,7 @@ impl dyn Behaviour + '_ {
                             add(Labelled::Choice, value, Input::Option { options: number, place });
                         }
                     }
-                    (_, value) => lookup.numbers.entry((kind, long_hash_of(&value))).or_default().push(number),
+                    _ => {}
                 }
             }
         }
@@ -56,28 +52,14 @@ impl Lookup<'_> {
         self.behaviour.value(kind, number).with_names(&|id| self.name(id))
     }
 
-    /// The first state or storage with this value.
-    fn number(&self, kind: Kind, value: &Value) -> Option<u32> {
-        let alike = self.numbers.get(&(kind, long_hash_of(value)))?;
-        alike.iter().copied().find(|number| self.value(kind, *number) == *value)
-    }
-
     fn node(&self, name: &str) -> Option<usize> {
         self.behaviour.outline().members.iter().position(|member| member.name == name)
     }
 
     /// The protocol's text, with names for ids. A panic counts as no text: it must not cost the counterexample.
     fn text(&self, write: impl FnOnce() -> Option<String>) -> Option<String> {
-        // It is not printed either: the state that was looked up may be another one with the same value.
+        // It is not printed either: the input that was looked up may be another one with the same value.
         Some(Evidence::new(quietly(|| caught(write)).ok()??).with_names(|id| self.name(id)).sentence)
-    }
-
-    fn view(&self, node: &NodeSnapshot) -> Option<NodeView> {
-        let number = |kind, value: &Option<Value>| match value {
-            Some(value) => self.number(kind, value).map(Some),
-            None => Some(None),
-        };
-        Some(NodeView::new(number(Kind::State, &node.state)?, number(Kind::Storage, &node.storage)?))
     }
 
     fn step_note(&self, node: usize, reason: Reason, before: NodeView, after: NodeView) -> Option<String> {
@@ -203,8 +185,9 @@ impl Labeller for Lookup<'_> {
         self.step_note(node, reason, (self.view_of)(before, node)?, (self.view_of)(after, node)?)
     }
 
-    fn start_note(&self, node: &NodeSnapshot) -> Option<String> {
-        self.step_note(self.node(&node.name)?, Reason::Start, NodeView::new(None, None), self.view(node)?)
+    fn start_note(&self, node: &str, state: &[Word]) -> Option<String> {
+        let node = self.node(node)?;
+        self.step_note(node, Reason::Start, NodeView::new(None, None), (self.view_of)(state, node)?)
     }
 
     fn handler(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Handler> {
@@ -238,10 +221,10 @@ impl Labeller for Lookup<'_> {
         }
     }
 
-    fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32> {
+    fn reading(&self, property: &str, node: &str, state: &[Word]) -> Option<u32> {
         let (condition, reads) = self.condition(property)?;
-        let id = self.node(&node.name)?;
-        let view = self.view(node)?;
+        let id = self.node(node)?;
+        let view = (self.view_of)(state, id)?;
         reads.has_nodes().then(|| caught(|| self.behaviour.read(condition, id, view)).ok())?
     }
 

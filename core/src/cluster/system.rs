@@ -286,8 +286,8 @@ fn fits_edition(cluster: &AnyCluster, edition: Edition, saved: &[u32]) -> bool {
 
 impl Explain for AnyCluster {
     /// `action` would compute the earlier steps again for each of them.
-    fn actions(&self, state: &[Word], _: usize) -> Vec<Action> {
-        self.steps.enabled_steps(state).map(|step| action_of_step(&self.steps, state, step)).collect()
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        self.steps.enabled_steps(state).take(count).map(|step| action_of_step(&self.steps, state, step)).collect()
     }
 
     fn action(&self, state: &[Word], index: usize) -> Action {

@@ -16,7 +16,7 @@ use super::exploration::{Ending, Path};
 use super::level::Level;
 use crate::parallel;
 use crate::refusal::Refusal;
-use crate::system::{Explain, PropertySet, Successors, Word};
+use crate::system::{Explain, PropertySet, Successors, Word, least_by_action};
 
 /// States in which a property found something, all at the same distance from the start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -118,20 +118,15 @@ fn follow(system: &dyn Explain, step_count: usize, is_on_way: &dyn Fn(usize, &[W
     for ahead in 1..=step_count {
         let here = states.last().expect("there is a start");
         system.successors(here, &mut successors);
-        let after = |index: usize| {
-            let mut next = here.clone();
-            successors.iter().nth(index).expect("the index is below the count").apply(&mut next);
-            next
-        };
-        let onward = (0..successors.len()).filter(|index| is_on(ahead, &after(*index)));
-        let least = onward.min_by_key(|index| (system.action(here, *index), *index));
-        let Some(step) = least else {
+        let targets = successors.iter().map(|successor| successor.after(here)).enumerate();
+        let onward = targets.filter(|(_, next)| is_on(ahead, next)).collect();
+        let Some((step, next)) = least_by_action(system, here, onward) else {
             if system.internals().merging.is_quotient() {
                 break;
             }
             Refusal::of_two_results().raise()
         };
-        states.push(after(step));
+        states.push(next);
         steps.push(step);
     }
     Path { states, steps, ending: Ending::Found }
@@ -148,8 +143,7 @@ pub(super) fn with_step(system: &dyn Explain, mut path: Path, property_ix: usize
         successor.apply(&mut after);
         (!system.step_findings(&here, &after, open).is_empty()).then_some((index, after))
     });
-    let least = after.min_by_key(|(index, _)| (system.action(&here, *index), *index));
-    let Some((index, after)) = least else { return path };
+    let Some((index, after)) = least_by_action(system, &here, after.collect()) else { return path };
     path.states.push(after);
     path.steps.push(index);
     path

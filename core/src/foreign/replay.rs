@@ -151,6 +151,13 @@ impl<M: Checkable> Replay<M> {
         self.steps(state).into_iter().filter_map(|(action, after)| Some((action, after?))).collect()
     }
 
+    fn shown(&self, step: &Move<M::Action>) -> Action {
+        match step {
+            Move::Start(ix) => OneNode::choosing("initial state", value_of(&self.starts[*ix])),
+            Move::Act(action) => self.presenter.action(&self.model, action),
+        }
+    }
+
     fn moves(&self, stage: &Stage<M::State>) -> Vec<Move<M::Action>> {
         let mut actions = Vec::new();
         match stage {
@@ -284,10 +291,11 @@ impl<M: Checkable> TimerFairness for Replay<M> {
 
 impl<M: Checkable> Explain for Replay<M> {
     fn action(&self, state: &[Word], index: usize) -> Action {
-        match &self.transitions(state)[index].0 {
-            Move::Start(ix) => OneNode::choosing("initial state", value_of(&self.starts[*ix])),
-            Move::Act(action) => self.presenter.action(&self.model, action),
-        }
+        self.shown(&self.transitions(state)[index].0)
+    }
+
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        self.transitions(state).iter().take(count).map(|(step, _)| self.shown(step)).collect()
     }
 
     fn snapshot(&self, state: &[Word]) -> Snapshot {

@@ -149,6 +149,10 @@ impl Explain for Onward<'_> {
         self.system.action(state, index)
     }
 
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        self.system.actions(state, count)
+    }
+
     fn snapshot(&self, state: &[Word]) -> Snapshot {
         self.system.snapshot(state)
     }

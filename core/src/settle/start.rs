@@ -88,7 +88,7 @@ fn index_of(step: &PortableStep, system: &dyn Explain, state: &[Word], successor
     }
 
     let wanted = step.action().first_arrival();
-    (0..successors.len()).find(|ix| system.action(state, *ix).first_arrival() == wanted)
+    system.actions(state, successors.len()).iter().position(|action| action.first_arrival() == wanted)
 }
 
 /// The length of a tick of `system`. It is a divisor, so it is at least 1, also for a system without time.

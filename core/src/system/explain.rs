@@ -25,13 +25,14 @@ use super::{
 
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
 pub trait Explain: TransitionSystem {
-    /// The transition with the given index in the order of [`TransitionSystem::successors`].
+    /// The transition with the given index in the order of [`TransitionSystem::successors`]. It may compute all those
+    /// before it, so a loop over the transitions of a state needs [`actions`](Self::actions).
     ///
     /// # Panics
     /// If `state` has no such transition.
     fn action(&self, state: &[Word], index: usize) -> Action;
 
-    /// The actions of all `count` transitions out of `state`. A system may compute them faster together.
+    /// The actions of the first `count` transitions out of `state`. A system may compute them faster together.
     fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
         (0..count).map(|index| self.action(state, index)).collect()
     }
@@ -181,4 +182,20 @@ pub struct SecondSystems {
     pub searched: Arc<dyn Explain>,
     /// The system used for traces. It has every run of `searched`.
     pub shown: Arc<dyn Explain>,
+}
+
+/// Of the `candidates` among the transitions out of `state`, the one with the smallest action. Each candidate is
+/// an index with any data. Of equal actions, the smallest candidate wins.
+pub(crate) fn least_by_action<T: Ord>(
+    system: &dyn Explain,
+    state: &[Word],
+    mut candidates: Vec<(usize, T)>,
+) -> Option<(usize, T)> {
+    if candidates.len() <= 1 {
+        return candidates.pop();
+    }
+
+    let last = candidates.iter().map(|(index, _)| *index).max()?;
+    let actions = system.actions(state, last + 1);
+    candidates.into_iter().min_by(|one, other| (&actions[one.0], one).cmp(&(&actions[other.0], other)))
 }

@@ -6,7 +6,7 @@
 //!
 //! All this is computed when a run is shown. No search reads it, so it cannot change a verdict or a count.
 
-use super::{Action, Caption, Handler, NodeSnapshot, Value, Word};
+use super::{Action, Caption, Handler, Value, Word};
 
 /// The kind of value that a caption is for. Equal values of different kinds have separate captions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -30,8 +30,8 @@ pub trait Labeller {
     /// It takes states, because a snapshot may hide some of a node's fields.
     fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String>;
 
-    /// The note on the initial state of a node, if the model has one.
-    fn start_note(&self, node: &NodeSnapshot) -> Option<String>;
+    /// The note on a node in the initial `state`, if the model has one.
+    fn start_note(&self, node: &str, state: &[Word]) -> Option<String>;
 
     /// The code that the step `action` runs from the state `before` to `after`. `None` if it is unknown, or the step
     /// belongs to no node.
@@ -49,7 +49,7 @@ pub trait Labeller {
 
     /// A number for what `property` reads of a node: two states of the node with equal numbers are the same to the
     /// property. `None` if the property does not read the nodes one by one.
-    fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32>;
+    fn reading(&self, property: &str, node: &str, state: &[Word]) -> Option<u32>;
 
     /// The fields that `property` is known to read. It may read others too.
     fn fields_read(&self, property: &str) -> &'static [&'static str];

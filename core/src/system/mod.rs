@@ -60,6 +60,7 @@ pub use declared::{
     Shortcuts, ShownNode, ShownTable, ShownTask, ValuesOf,
 };
 pub use evidence::Evidence;
+pub(crate) use explain::least_by_action;
 pub use explain::{Explain, Instantiated, ModelForm, SecondSearch, SecondSystems, is_wrong_start};
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level, TimerClaims};
 pub use internals::{

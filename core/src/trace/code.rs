@@ -131,8 +131,8 @@ impl Code {
             let Some(here) = path.states.last().cloned() else { break };
             let wanted = super::format::json(&step.action);
             system.successors(&here, &mut successors);
-            let is_it = |index: &usize| super::format::json(&system.action(&here, *index)) == wanted;
-            let Some(index) = (0..successors.len()).find(is_it) else { break };
+            let actions = system.actions(&here, successors.len());
+            let Some(index) = actions.iter().position(|action| super::format::json(action) == wanted) else { break };
             let mut next = here;
             successors.iter().nth(index).expect("the index is below the count").apply(&mut next);
             path.states.push(next);

@@ -224,8 +224,9 @@ fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending,
     let here = path.states.last().expect("a path has at least one state");
     let mut successors = Successors::default();
     system.successors(here, &mut successors);
-    let expected = successors.iter().enumerate().filter(|(_, successor)| !successor.optional);
-    let mut possible: Vec<_> = expected.map(|(index, step)| (system.action(here, index), (index, step.kind))).collect();
+    let steps = successors.iter().zip(system.actions(here, successors.len())).enumerate();
+    let expected = steps.filter(|(_, (step, _))| !step.optional);
+    let mut possible: Vec<_> = expected.map(|(index, (step, action))| (action, (index, step.kind))).collect();
     possible.arrange_by(|(one, _), (other, _)| one.cmp(other));
     if may_stop(system, system.internals().timers, here, &successors, fairness) {
         return Ok(Ending::Stop { fairness, possible: possible.into_iter().map(|(action, _)| action).collect() });
@@ -252,19 +253,19 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
     let states: Vec<_> = (from..path.steps.len()).map(of_state).collect();
     let owed: BTreeSet<_> = states.iter().flat_map(|(_, obligations)| obligations.owed()).copied().collect();
     let mut first_taken = FxHashMap::default();
+    let mut first_offered = FxHashMap::default();
     for (at, obligations) in &states {
         first_taken.entry(obligations.taken_by()[path.steps[*at]]).or_insert(*at);
+        for (index, instance) in obligations.taken_by().iter().enumerate() {
+            first_offered.entry(*instance).or_insert((*at, index));
+        }
     }
 
     let mut kept = Vec::new();
     for obligation @ Obligation { instance, level } in owed {
         let Some(class) = FairClass::of(instance.kind) else { continue };
-        let by_action = || {
-            states.iter().find_map(|(at, obligations)| {
-                let index = obligations.taken_by().iter().position(|taken| *taken == instance)?;
-                Some(name(&for_readers(system, &path.states[*at], index)))
-            })
-        };
+        let by_action =
+            || first_offered.get(&instance).map(|(at, index)| name(&for_readers(system, &path.states[*at], *index)));
         let name = system.internals().classes.map(|classes| classes.name(instance)).or_else(by_action);
         let what = name.unwrap_or_else(|| format!("a {} beyond what is explored", instance.kind.word()));
         let renewed = || states.iter().find(|(at, it)| it.met_by(path.steps[*at]).any(|met| met == obligation));

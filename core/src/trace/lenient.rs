@@ -50,7 +50,7 @@ pub fn lenient(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Optio
             break;
         }
         system.successors(&here, &mut successors);
-        let possible: Vec<Action> = (0..successors.len()).map(|index| system.action(&here, index).written()).collect();
+        let possible: Vec<Action> = system.actions(&here, successors.len()).written();
         let wanted = json(&step.action);
         let exactly = possible.iter().position(|action| json(action) == wanted);
         let like = || nearest(&step.action, &possible).and_then(|near| possible.iter().position(|one| one == near));

@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::written::Written;
 use super::{Change, FORMAT, Outcome, Part, Step, Trace, VERSION, endless};
+use crate::cancel;
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::{Action, Explain, InFlight, NodeSnapshot, Snapshot, Value, difference};
@@ -104,6 +105,8 @@ pub(super) fn steps_through(
     let mut before = next_snapshot();
 
     path.states.iter().zip(&path.steps).map(move |(state, action_ix)| {
+        // A large state takes longer to decode than a handler takes to run.
+        cancel::point();
         let action = system.action(state, *action_ix);
         let after = next_snapshot();
         let step = step_between(action, before.borrow(), after.borrow(), keeps_delivered).written();

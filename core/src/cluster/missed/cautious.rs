@@ -206,6 +206,10 @@ impl Explain for Cautious<'_> {
         self.any.action(state, index)
     }
 
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        self.any.actions(state, count)
+    }
+
     fn snapshot(&self, state: &[Word]) -> Snapshot {
         self.any.snapshot(state)
     }

@@ -14,6 +14,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::graph::{Graph, Scratch, StateIx};
 use crate::sort::Arrange;
+use crate::system::least_by_action;
 
 /// Nodes that are expanded between two checks of the limits.
 const NODES_PER_CHECK: usize = 1 << 12;
@@ -142,10 +143,10 @@ impl<'w, W: Walk> Layers<'w, W> {
             self.walk.edges(here, &mut self.scratch, &mut edges);
 
             let words = graph.words(self.walk.state(here));
-            let onward = edges.iter().filter(|(_, to)| next.contains(to));
+            let onward = edges.iter().copied().filter(|(_, to)| next.contains(to)).collect();
             // If one step leads to two nodes of the same state, either will do. Take the smaller.
-            let least = onward.min_by_key(|(index, to)| (graph.system.action(&words, *index), *index, *to));
-            let (index, to) = *least.expect("every node on a way has a step onto it");
+            let least = least_by_action(graph.system, &words, onward);
+            let (index, to) = least.expect("every node on a way has a step onto it");
             way.nodes.push(to);
             way.steps.push(index);
         }

@@ -31,9 +31,10 @@ impl PortableStep {
     pub(crate) fn of(system: &dyn Explain, state: &[Word], index: usize) -> Self {
         let mut successors = Successors::default();
         system.successors(state, &mut successors);
+        let actions = system.actions(state, index + 1);
 
-        let mut step = Self { action: system.action(state, index), kind: successors.kind(index), rank: 0 };
-        step.rank = (0..index).filter(|earlier| step.looks_like(system, state, &successors, *earlier)).count();
+        let mut step = Self { action: actions[index].clone(), kind: successors.kind(index), rank: 0 };
+        step.rank = (0..index).filter(|earlier| step.looks_like(&actions, &successors, *earlier)).count();
         step
     }
 
@@ -46,17 +47,13 @@ impl PortableStep {
     /// Successors are ordered by content, so steps that look alike have the same order in both systems. If none has
     /// this kind and rank, the result is the first step with this action. `None` if no step has the action.
     pub(crate) fn index_in(&self, system: &dyn Explain, state: &[Word], successors: &Successors) -> Option<usize> {
-        let mut alike = (0..successors.len()).filter(|index| self.looks_like(system, state, successors, *index));
-        if let Some(index) = alike.nth(self.rank) {
-            return Some(index);
-        }
-
-        (0..successors.len()).find(|index| system.action(state, *index) == self.action)
+        let actions = system.actions(state, successors.len());
+        let mut alike = (0..successors.len()).filter(|index| self.looks_like(&actions, successors, *index));
+        alike.nth(self.rank).or_else(|| actions.iter().position(|action| *action == self.action))
     }
 
-    /// Whether the successor `index` of `state` has this step's kind and action. The kind is compared first, because
-    /// decoding an action is expensive.
-    fn looks_like(&self, system: &dyn Explain, state: &[Word], successors: &Successors, index: usize) -> bool {
-        successors.kind(index) == self.kind && system.action(state, index) == self.action
+    /// Whether the successor `index` has this step's kind and action.
+    fn looks_like(&self, actions: &[Action], successors: &Successors, index: usize) -> bool {
+        successors.kind(index) == self.kind && actions[index] == self.action
     }
 }

@@ -72,22 +72,23 @@ impl Translation<'_> {
     fn follow(&mut self, at: usize) -> Option<()> {
         let wanted = PortableStep::of(self.searched, &self.path.states[at], self.path.steps[at]);
         let (here, successors) = self.here();
+        let actions = self.shown.actions(&here, successors.len());
+        let mirrors = |index: &usize| {
+            is_same(&actions[*index], wanted.action()) && self.is_like_result(at, &after(&here, &successors, *index))
+        };
 
-        let index = match wanted.index_in(self.shown, &here, &successors) {
-            Some(index) if self.mirrors(at, wanted.action(), &here, &successors, index) => index,
+        let index = match wanted.index_in(self.shown, &here, &successors).filter(mirrors) {
+            Some(index) => index,
             // Where duplicates have a budget, a delivery and a duplicate both fit. The equal action comes first.
-            _ => (0..successors.len())
-                .filter(|index| self.mirrors(at, wanted.action(), &here, &successors, *index))
-                .min_by_key(|index| self.shown.action(&here, *index) != *wanted.action())?,
+            None => (0..successors.len()).filter(mirrors).min_by_key(|index| actions[*index] != *wanted.action())?,
         };
         self.push(&here, &successors, index);
         Some(())
     }
 
-    /// Whether the step `index` from `here` has the `action` and the result of the path's step `at`.
-    fn mirrors(&self, at: usize, action: &Action, here: &[Word], successors: &Successors, index: usize) -> bool {
-        is_same(&self.shown.action(here, index), action)
-            && is_alike((self.searched, &self.path.states[at + 1]), (self.shown, &after(here, successors, index)))
+    /// Whether a state of `shown` is like the result of the path's step `at`.
+    fn is_like_result(&self, at: usize, next: &[Word]) -> bool {
+        is_alike((self.searched, &self.path.states[at + 1]), (self.shown, next))
     }
 
     /// Takes a step that fairness requires and that the state `at` of the path lacks, unless its instance (its message,
@@ -98,6 +99,7 @@ impl Translation<'_> {
         let state = &self.path.states[at];
         let known = actions(self.searched, state);
         let (here, successors) = self.here();
+        let offered = self.shown.actions(&here, successors.len());
         let mut instances = FairInstances::default();
         fair_instances(self.shown, &here, &mut instances);
         let renewals = self.needed_renewals(state, &here);
@@ -108,8 +110,7 @@ impl Translation<'_> {
                 continue;
             }
 
-            let action = self.shown.action(&here, index);
-            if !known.iter().any(|known| is_same(known, &action)) {
+            if !known.iter().any(|known| is_same(known, &offered[index])) {
                 taken.push(*instance);
                 self.push(&here, &successors, index);
                 return true;

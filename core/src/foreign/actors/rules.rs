@@ -243,12 +243,12 @@ impl Space for Rules<'_> {
         claims
     }
 
-    fn action_ix(&self, state: &[Word], index: usize) -> usize {
+    fn action_ixs(&self, state: &[Word], count: usize) -> Vec<usize> {
         let mut events = Vec::new();
         self.each_step(state, &mut |event, _, target| {
             events.extend(matches!(target, Target::Inside(_)).then_some(event));
         });
-        self.code.action_ix(state, events[index])
+        events.into_iter().take(count).map(|event| self.code.action_ix(state, event)).collect()
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {

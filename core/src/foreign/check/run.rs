@@ -37,7 +37,7 @@ impl<S: Clone + PartialEq> ModelRun<S> {
         let steps = path.states.iter().zip(&path.steps);
         Self {
             states: path.states.iter().map(|words| space.state(words)).collect(),
-            action_ixs: steps.map(|(words, index)| space.untyped().action_ix(words, *index)).collect(),
+            action_ixs: steps.map(|(words, index)| space.untyped().action_ixs(words, index + 1)[*index]).collect(),
             ending: path.ending,
         }
     }

@@ -34,8 +34,8 @@ pub(in crate::foreign) trait Space: Sync {
         false
     }
 
-    /// Where `Model::actions` has the action of one of the [`successors`](Self::successors).
-    fn action_ix(&self, state: &[Word], index: usize) -> usize;
+    /// Where `Model::actions` has the action of each of the first `count` [`successors`](Self::successors).
+    fn action_ixs(&self, state: &[Word], count: usize) -> Vec<usize>;
 
     /// It is called for every state before its level is expanded.
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
@@ -148,8 +148,12 @@ impl TimerFairness for Searched<'_> {
 /// No report reads this. The engine takes the least action among equally short paths, which is then the model's first.
 impl Explain for Searched<'_> {
     fn action(&self, state: &[Word], index: usize) -> Action {
-        let choice = Value::Int(self.space.action_ix(state, index) as i128);
-        Action::Choose { node: String::new(), key: String::new(), choice }
+        self.actions(state, index + 1).swap_remove(index)
+    }
+
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        let choices = self.space.action_ixs(state, count).into_iter().map(|action_ix| Value::Int(action_ix as i128));
+        choices.map(|choice| Action::Choose { node: String::new(), key: String::new(), choice }).collect()
     }
 
     fn snapshot(&self, _: &[Word]) -> Snapshot {

@@ -29,8 +29,9 @@ pub(super) fn each_path(space: &dyn Space, level_count: usize, visit: &dyn Fn(&P
 fn grow(tree: &mut Tree, space: &dyn Space, parent_ix: usize, parent: &[Word]) {
     let mut successors = Successors::default();
     space.successors(parent, &mut successors);
+    let action_ixs = space.action_ixs(parent, successors.len());
     let mut steps: Vec<_> =
-        successors.iter().enumerate().map(|(index, step)| (space.action_ix(parent, index), index, step)).collect();
+        successors.iter().enumerate().map(|(index, step)| (action_ixs[index], index, step)).collect();
     steps.arrange_by_key(|(action_ix, ..)| *action_ix);
     for (_, index, step) in steps {
         let mut next: Box<[Word]> = parent.into();

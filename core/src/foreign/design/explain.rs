@@ -16,7 +16,7 @@ use crate::refusal::{Breakdown, Refusal};
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{
     Action, Caption, CodeFailures, Evidence, Explain, FormerTraces, Handler, Labelled, Labeller, Level, ModelNotes,
-    NodeSnapshot, ReportInternals, SecondSearch, Snapshot, StepEvidence, TransitionSystem, Value, Word,
+    ReportInternals, SecondSearch, Snapshot, StepEvidence, TransitionSystem, Value, Word,
 };
 
 /// A note names at most so many classes of each level.
@@ -226,7 +226,7 @@ impl Labeller for Repeater<'_> {
         None
     }
 
-    fn start_note(&self, _: &NodeSnapshot) -> Option<String> {
+    fn start_note(&self, _: &str, _: &[Word]) -> Option<String> {
         None
     }
 
@@ -238,7 +238,7 @@ impl Labeller for Repeater<'_> {
         vec![None]
     }
 
-    fn reading(&self, _: &str, _: &NodeSnapshot) -> Option<u32> {
+    fn reading(&self, _: &str, _: &str, _: &[Word]) -> Option<u32> {
         None
     }
 

@@ -278,10 +278,9 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
         self.presenter.renewals() == Renewals::Presumed && self.has_timeouts.load(Ordering::Relaxed)
     }
 
-    fn action_ix(&self, state: &[Word], index: usize) -> usize {
+    fn action_ixs(&self, state: &[Word], count: usize) -> Vec<usize> {
         let edges = self.edges(state[0]);
-        let edge = edges.iter().filter(|edge| edge.to.is_some()).nth(index);
-        edge.expect("the index is that of a successor").action_ix as usize
+        edges.iter().filter(|edge| edge.to.is_some()).take(count).map(|edge| edge.action_ix as usize).collect()
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {

@@ -87,6 +87,10 @@ pub(super) struct StepTables<'a> {
     message_images: Vec<MessageId>,
     /// The facts of all steps that a round has offered, whether it has recorded them or not.
     offered_facts: Numbered<u32>,
+    /// How often [`list_enabled`](Self::list_enabled) was called.
+    listing_count: u64,
+    /// Indexed by step: the last of those calls that has listed it, counted from 1.
+    last_listings: Vec<u64>,
     /// The guard that a test has switched off.
     without: Option<Guard>,
 }
@@ -108,6 +112,8 @@ impl<'a> StepTables<'a> {
             images: SlotImages::new(system, Vec::new()),
             message_images: Vec::new(),
             offered_facts: Numbered::default(),
+            listing_count: 0,
+            last_listings: Vec::new(),
             without: None,
         }
     }
@@ -224,10 +230,13 @@ impl StepTables<'_> {
         enabled: &mut Vec<(StepId, Option<MessageId>)>,
     ) {
         enabled.clear();
+        self.listing_count += 1;
         for message_id in causes(inbox) {
             let list = self.list(node, slot, message_id);
-            for &step in self.steps_in(list) {
-                if enabled.iter().all(|(other, _)| *other != step) {
+            for &step in &self.cache.lists[list as usize] {
+                let last_listing = grown(&mut self.last_listings, step as usize, || 0);
+                if *last_listing < self.listing_count {
+                    *last_listing = self.listing_count;
                     enabled.push((step, message_id));
                 }
             }

@@ -243,6 +243,10 @@ impl Explain for FewCopies<'_> {
         self.system.action(state, index)
     }
 
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        self.system.actions(state, count)
+    }
+
     fn snapshot(&self, state: &[Word]) -> Snapshot {
         self.system.snapshot(state)
     }

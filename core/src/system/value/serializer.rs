@@ -264,8 +264,8 @@ impl<'a> Serializer for Plain<'a> {
         self.newtype_variant(variant, &value)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Compound<'a>, SerializeError> {
-        self.begin(Value::Seq(Vec::new()))
+    fn serialize_seq(self, count: Option<usize>) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Seq(Vec::with_capacity(count.unwrap_or(0))))
     }
 
     fn serialize_tuple(self, _: usize) -> Result<Compound<'a>, SerializeError> {

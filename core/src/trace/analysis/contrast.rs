@@ -4,6 +4,7 @@ use rustc_hash::FxHashSet;
 use serde::Serialize;
 use serde_json::Value as Json;
 
+use crate::cancel;
 use crate::engine::{self, Path};
 use crate::running::quietly;
 use crate::system::{
@@ -104,11 +105,11 @@ fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> O
 
     let mut successors = Successors::default();
     system.successors(&here, &mut successors);
-    let onward = successors.iter().enumerate().filter(|(_, step)| continues(step));
-    let actions = onward.map(|(index, step)| {
+    let onward = successors.iter().zip(system.actions(&here, successors.len())).filter(|(step, _)| continues(step));
+    let actions = onward.map(|(step, action)| {
         // The deadlock itself may still have an idle step, so a step that makes progress says more.
         let is_weak = trace.kind == PropertyKind::NoDeadlock && is_idle(&step);
-        (is_weak, system.action(&here, index).written())
+        (is_weak, action.written())
     });
     actions.filter(|(_, action)| is_new(action)).min().map(|(_, action)| action)
 }
@@ -128,6 +129,7 @@ pub(in crate::trace) fn follow(
     let mut others: Vec<Vec<(usize, Box<[Word]>)>> = Vec::new();
     let mut dead_ends = FxHashSet::default();
     while let Some(recorded) = trace.steps.get(path.steps.len()) {
+        cancel::point();
         if !bounds.allow(system, 0) {
             return None;
         }
@@ -225,6 +227,7 @@ fn part(
         if !bounds.allow(system, 0) {
             return None;
         }
+        cancel::point();
         let before = system.snapshot(&here);
         let with_effects = |(index, next): (usize, Box<[Word]>)| {
             let action = system.action(&here, index);

@@ -109,8 +109,10 @@ fn onward(system: &dyn Explain, state: &State) -> Vec<(usize, State)> {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
     let mut steps = Vec::new();
-    for (index, successor) in successors.iter().enumerate().filter(|(_, successor)| successor.is_onward()) {
-        steps.push((system.action(state, index), index, successor.after(state)));
+    for (index, (successor, action)) in successors.iter().zip(system.actions(state, successors.len())).enumerate() {
+        if successor.is_onward() {
+            steps.push((action, index, successor.after(state)));
+        }
     }
     steps.arrange_by(|one, other| other.0.cmp(&one.0));
     steps.into_iter().map(|(_, index, next)| (index, next)).collect()

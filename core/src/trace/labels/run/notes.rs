@@ -12,6 +12,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::sessions::kept_session;
 use super::{Labels, Note, Replayed, StepTraits};
+use crate::cancel;
 use crate::system::words::for_display;
 use crate::system::{Action, Difference, Labeller, Lane, Meaning, ShowsIn, Snapshot, StepKind, Successors, difference};
 use crate::trace::labels::abbreviation::Use;
@@ -86,15 +87,13 @@ fn changes_history(step: &Step) -> bool {
 impl Replayed<'_> {
     /// Asks the model about the step with this index, in a run to a finding of `property`.
     fn facts(self, ix: usize, labeller: &dyn Labeller, property: Option<&str>) -> StepFacts {
+        cancel::point();
         let before = &self.path.states[ix];
         let after = &self.path.states[ix + 1];
         let action = self.system.action(before, self.path.steps[ix]);
 
-        let [old_reading, new_reading] = [before, after].map(|state| {
-            let property = property?;
-            let nodes = self.system.snapshot(state).nodes;
-            labeller.reading(property, nodes.iter().find(|node| Some(&*node.name) == action.place())?)
-        });
+        let [old_reading, new_reading] =
+            [before, after].map(|state| labeller.reading(property?, action.place()?, state));
         StepFacts {
             own_note: labeller.note(&action, before, after),
             is_noticed: old_reading.zip(new_reading).map(|(old, new)| old != new),
@@ -125,12 +124,14 @@ impl Replayed<'_> {
 
     /// The changes of the history in the step with this index.
     fn recorded(self, ix: usize) -> Vec<Difference> {
+        cancel::point();
         let [before, after] = [ix, ix + 1].map(|at| shown_snapshot(self.system, &self.path.states[at]).history);
         difference(&before, &after)
     }
 
     /// The calls that begin or return in that step.
     fn calls(self, ix: usize) -> Option<Record> {
+        cancel::point();
         let [before, after] =
             [ix, ix + 1].map(|at| for_display(|| self.system.snapshot(&self.path.states[at])).history);
         Record::of_calls(&before, &after)
@@ -163,11 +164,12 @@ impl Labels {
         if self.lanes.is_empty() {
             self.lanes = start.nodes.iter().map(|node| Lane { name: node.name.clone(), ..Lane::default() }).collect();
         }
-        if let Some((Replayed { system, path, .. }, labeller)) = replayed.zip(labeller.as_deref()) {
+        if let Some((Replayed { path, .. }, labeller)) = replayed.zip(labeller.as_deref()) {
             self.kept_session = kept_session(steps, path, labeller);
-            for node in system.snapshot(&path.states[0]).nodes {
-                let Some(note) = labeller.start_note(&node).filter(|note| !note.is_empty()) else { continue };
-                self.start_notes.entry(note).or_default().push(node.name);
+            for node in &start.nodes {
+                if let Some(note) = labeller.start_note(&node.name, &path.states[0]).filter(|note| !note.is_empty()) {
+                    self.start_notes.entry(note).or_default().push(node.name.clone());
+                }
             }
         }
 
