@@ -16,9 +16,13 @@ use quorate_core::system::Breakdown;
 use quorate_core::trace::{Code, Labels, Outcome, Step, Trace, event_of};
 use serde::Serialize;
 
-use super::cause::Cause;
+use super::cause::{Cause, in_time};
 use crate::program;
 use crate::program::printing::Prints;
+
+/// What a report says in the place of the cause, if the replay of a run was cut.
+pub(crate) const NOT_REPLAYED: &str =
+    "a signal or the limit on time has ended the replay of this run, so it lacks the model's labels and its cause";
 
 /// How a run ends.
 #[derive(Clone, Copy, Serialize)]
@@ -41,6 +45,8 @@ pub(crate) struct Finding<'a> {
     /// The code of the run; `None` if its protocol is not in the catalogue.
     pub(crate) code: Option<String>,
     pub(crate) prints: Prints,
+    /// Whether its replay was cut. It then has only what the trace stores.
+    pub(crate) is_cut: bool,
     /// The option that loads the model, ready to append to a command.
     load_option: String,
 }
@@ -68,19 +74,25 @@ impl<'a> Finding<'a> {
         Self::within(trace, catalogue, None)
     }
 
-    /// Like [`of`](Self::of), for a check with this limit on time.
-    pub(crate) fn within(trace: &'a Trace, catalogue: &[&dyn Entry], time: Option<Duration>) -> Self {
-        let labels = Labels::of(trace, catalogue);
-        let cause = Cause::within(trace, &labels, catalogue, time);
+    /// Like [`of`](Self::of), for a check with this time left.
+    pub(crate) fn within(trace: &'a Trace, catalogue: &[&dyn Entry], time_left: Option<Duration>) -> Self {
         let load_option = program::load_option(catalogue, &trace.instance.protocol);
-        Self {
-            trace,
-            labels,
-            cause,
-            code: Code::of_trace(trace, catalogue).ok(),
-            prints: Prints::of(trace, catalogue),
-            load_option,
-        }
+        let replay = || (Labels::of(trace, catalogue), Code::of_trace(trace, catalogue), Prints::of(trace, catalogue));
+
+        let Some((labels, code, prints)) = in_time(time_left, replay) else {
+            let labels = Labels::of(trace, &[]);
+            return Self {
+                trace,
+                labels,
+                cause: None,
+                code: None,
+                prints: Prints::default(),
+                is_cut: true,
+                load_option,
+            };
+        };
+        let cause = Cause::within(trace, &labels, catalogue, time_left);
+        Self { trace, labels, cause, code: code.ok(), prints, is_cut: false, load_option }
     }
 
     /// How the run ends. A panic or a refusal comes before the verdict of the trace, which cannot tell them apart.
@@ -114,6 +126,9 @@ impl<'a> Finding<'a> {
         if let Some(cause) = &self.cause {
             lines.push(format!("Cause: {}", cause.sentence));
         }
+        if self.is_cut {
+            lines.push(format!("Note: {NOT_REPLAYED}"));
+        }
         if let Some(command) = self.open_command(str::to_owned) {
             lines.push(format!("Open: {command}"));
         }
@@ -136,11 +151,17 @@ impl<'a> StepAccount<'a> {
     }
 }
 
-/// The command that opens a trace for which a report has no room. `None` if the trace has no code.
-pub(crate) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
-    let code = Code::of_trace(trace, catalogue).ok()?;
+/// The command that opens a trace whose steps are not shown. `None` if the trace has no code, or its replay was cut.
+/// `name` turns the code into the argument.
+pub(crate) fn open_command(
+    trace: &Trace,
+    catalogue: &[&dyn Entry],
+    time_left: Option<Duration>,
+    name: impl FnOnce(&str) -> String,
+) -> Option<String> {
+    let code = in_time(time_left, || Code::of_trace(trace, catalogue))?.ok()?;
     let load_option = program::load_option(catalogue, &trace.instance.protocol);
-    Some(explore_command(&code, &load_option))
+    Some(explore_command(&name(&code), &load_option))
 }
 
 pub(crate) fn explore_command(run: &str, load_option: &str) -> String {

@@ -47,12 +47,12 @@ mod unstarted;
 mod walks;
 mod whole;
 
-pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
+pub(crate) use cause::{Cause, LateMessage, deviations, in_time, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
 #[cfg(feature = "explorer")]
 pub(crate) use explorer::SearchAccount;
-pub(crate) use finding::{Finding, explore_command, open_command};
+pub(crate) use finding::{Finding, NOT_REPLAYED, explore_command, open_command};
 pub(crate) use gather::caveats;
 #[cfg(feature = "commands")]
 pub(crate) use headline::{Grounds, Premise};

@@ -53,7 +53,8 @@ pub(super) fn take(system: &dyn Explain, path: &mut Path, wanted: &Action) -> bo
     let mut successors = Successors::default();
     system.successors(last, &mut successors);
 
-    let found = successors.iter().enumerate().find(|(index, _)| system.action(last, *index).written() == *wanted);
+    let actions = system.actions(last, successors.len()).written();
+    let found = successors.iter().enumerate().find(|(index, _)| actions[*index] == *wanted);
     let Some((index, successor)) = found else { return false };
     let mut next = last.clone();
     successor.apply(&mut next);

@@ -56,10 +56,9 @@ pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<
         }
         let from = numbers[graph.current()];
         system.successors(state, &mut successors);
-        for (index, step) in successors.iter().enumerate() {
+        for (index, (step, action)) in successors.iter().zip(system.actions(state, successors.len())).enumerate() {
             steps += 1;
             let (at, is_new) = graph.add(index, step.after(state));
-            let action = system.action(state, index);
             if is_new {
                 let is_elsewhere = action.place().is_some_and(|place| place != name);
                 numbers.push(if is_elsewhere { from } else { number(graph.node(at)) });

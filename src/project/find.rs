@@ -127,9 +127,11 @@ pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
     Ok(Some(Root { folder, project }))
 }
 
-/// The specs of the nearest project, also those of models that are not loaded. None if they cannot be found.
+/// The specs of the nearest project, also those of models that are not loaded. None if they cannot be found,
+/// or if there is no project: the built-in specs name no files.
 pub(crate) fn project_specs(workspace: Workspace<'_>) -> Vec<PathBuf> {
-    root(workspace).and_then(|root| project_manifests(workspace, root.as_ref())).unwrap_or_default()
+    let specs = root(workspace).and_then(|root| project_manifests(workspace, root.as_ref()));
+    specs.ok().filter(|specs| !are_shipped(specs)).unwrap_or_default()
 }
 
 /// The `quorate.toml` of a project, if it has one.

@@ -9,15 +9,15 @@
 //! | neither | `the violation also occurs without the 2 faults of this run` |
 //! | unknown | ``server crashes at step 2, `Ack` to client is lost at step 5 (the violation may not need that)`` |
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use quorate_core::cancel;
 use quorate_core::cluster::{Entry, find_entry};
 use quorate_core::model::Budget;
 use quorate_core::system::{Action, Explain, Meaning, StepKind};
 use quorate_core::trace::{Labels, Need, Trace, Written, needs_of};
 
 use super::late::LateMessage;
+use super::overtime::in_time;
 use super::quotes::quote;
 use crate::text::numbers::counted;
 
@@ -25,9 +25,6 @@ use crate::text::numbers::counted;
 const NAMED_MAX: usize = 3;
 /// Follows a clause about faults that could not be tested.
 const UNTESTED: &str = " (the violation may not need that)";
-
-/// For how long after a signal faults are still tested.
-const AFTER_SIGNAL: Duration = Duration::from_secs(3);
 
 /// A counterexample, with what can replay it.
 #[derive(Clone, Copy)]
@@ -37,8 +34,8 @@ pub(super) struct FaultyRun<'a> {
     pub(super) catalogue: &'a [&'a dyn Entry],
     /// The system of the trace, if the caller has it. Otherwise the catalogue builds one.
     pub(super) system: Option<&'a dyn Explain>,
-    /// The user's limit on the time of the check. The test of the faults gets as much again.
-    pub(super) time: Option<Duration>,
+    /// What the check has left of a limit on time.
+    pub(super) time_left: Option<Duration>,
 }
 
 /// What a report says about some steps of a run.
@@ -147,9 +144,7 @@ impl FaultyRun<'_> {
     fn test<T>(self, test: impl FnOnce(&dyn Explain) -> T) -> Option<T> {
         let built = self.entry().filter(|_| self.system.is_none()).and_then(|it| it.build(&self.trace.instance).ok());
         let system = self.system.or(built.as_deref())?;
-
-        let deadline = cancel::deadline(Instant::now(), self.time);
-        cancel::with_grace(AFTER_SIGNAL, deadline, || test(system)).ok()
+        in_time(self.time_left, || test(system))
     }
 
     /// The fault of a step, with its number.

@@ -20,6 +20,7 @@
 mod faults;
 mod late;
 mod missed;
+mod overtime;
 mod quotes;
 mod rerun;
 
@@ -38,6 +39,7 @@ use serde::{Deserialize, Serialize};
 use self::faults::{Blame, FaultyRun};
 pub(crate) use self::late::LateMessage;
 pub(crate) use self::missed::missed_messages;
+pub(crate) use self::overtime::in_time;
 pub(super) use self::quotes::{effect, quote};
 use crate::text::visible::visible;
 
@@ -80,14 +82,14 @@ impl Cause {
         Self::within(trace, labels, catalogue, None)
     }
 
-    /// Like [`of`](Self::of), for a check with this limit on time.
+    /// Like [`of`](Self::of), for a check with this time left.
     pub(super) fn within(
         trace: &Trace,
         labels: &Labels,
         catalogue: &[&dyn Entry],
-        time: Option<Duration>,
+        time_left: Option<Duration>,
     ) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: None, time })
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: None, time_left })
     }
 
     /// Like [`of`](Self::of), for a caller that has the system of the trace.
@@ -97,7 +99,7 @@ impl Cause {
         catalogue: &[&dyn Entry],
         system: &dyn Explain,
     ) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system), time: None })
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system), time_left: None })
     }
 
     fn of_run(run: FaultyRun<'_>) -> Option<Self> {
@@ -205,7 +207,7 @@ impl Suspects {
 
 /// The clause about the faults of a run. `None` if it has none.
 pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
-    FaultyRun { trace, labels, catalogue, system: None, time: None }.blame_faults().into_clause()
+    FaultyRun { trace, labels, catalogue, system: None, time_left: None }.blame_faults().into_clause()
 }
 
 fn late_clause(LateMessage { message, before }: &LateMessage, trace: &Trace, labels: &Labels) -> String {

@@ -163,7 +163,7 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
     /// Adds all specs of the project. A command that does not need all, such as `explore`, stays in one program.
     fn add_project(&mut self, needs_all: bool) -> Result<(), Error> {
         let specs = find::project_specs(self.workspace());
-        if specs.is_empty() || find::are_shipped(&specs) {
+        if specs.is_empty() {
             return self.add_crate_here();
         }
 

@@ -44,8 +44,8 @@ pub(crate) fn write_artifacts<'r>(
 ) -> Result<(), Error> {
     let run = &account.run;
     let mut folder = Folder::make(session, folder)?;
-    for (check, trace) in traces(run).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
-        folder.write_violation(check, trace)?;
+    for (checked, trace) in traces(run).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
+        folder.write_violation(checked, trace)?;
     }
     match parts {
         Some(parts) => session.workspace().write(&parts.join(INDEX_FORMAT.name), INDEX_FORMAT.part(account))?,
@@ -83,15 +83,11 @@ fn regressions<'r>(run: &RunResult<'r>) -> impl Iterator<Item = &'r CheckResult>
     run.followup.surveys().iter().filter_map(|survey| Some(&survey.regression.as_ref()?.checked))
 }
 
-pub(crate) fn traces<'r>(run: &RunResult<'r>) -> impl Iterator<Item = (&'r CheckRequest, &'r Trace)> + use<'r> {
+pub(crate) fn traces<'r>(run: &RunResult<'r>) -> impl Iterator<Item = (&'r CheckResult, &'r Trace)> + use<'r> {
     let RunResult { checks, followup, .. } = *run;
-    let own = checks
-        .iter()
-        .chain(regressions(run))
-        .flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
-    own.chain(
-        followup.causes.iter().flat_map(|it| it.others.iter().map(|(trace, _)| (&checks[it.check_ix].check, trace))),
-    )
+    let own =
+        checks.iter().chain(regressions(run)).flat_map(|checked| checked.traces().map(move |trace| (checked, trace)));
+    own.chain(followup.causes.iter().flat_map(|it| it.others.iter().map(|(trace, _)| (&checks[it.check_ix], trace))))
 }
 
 pub(crate) fn traces_of_walks(all: &[WalkResult]) -> impl Iterator<Item = (&CheckRequest, &Trace)> {
@@ -118,10 +114,9 @@ impl<'s> Folder<'s> {
     }
 
     /// Writes a trace as JSON and as Markdown.
-    pub(super) fn write_violation(&mut self, check: &CheckRequest, trace: &Trace) -> Result<(), Error> {
-        let title = format!("{}: {}", check.instance.protocol, check.name);
-        self.write(check, trace, "json", &trace.to_json())?;
-        self.write(check, trace, "md", &labelled_page(trace, &title, self.session.catalogue)).map(drop)
+    pub(super) fn write_violation(&mut self, checked: &CheckResult, trace: &Trace) -> Result<(), Error> {
+        self.write(&checked.check, trace, "json", &trace.to_json())?;
+        self.write(&checked.check, trace, "md", &labelled_page(trace, checked, self.session.catalogue)).map(drop)
     }
 
     /// Writes a file, and returns its name.

@@ -44,7 +44,7 @@ impl<'r> EarlyFailures<'r> {
         // If a file cannot be written, the report meets the same error, and prints it.
         for trace in checked.traces() {
             if let Some(folder) = self.artifacts.as_mut().filter(|_| trace.verdict == Outcome::Violated) {
-                let _ = folder.write_violation(&checked.check, trace);
+                let _ = folder.write_violation(&checked, trace);
             }
             if let Some(folder) = &mut self.traces {
                 let _ = folder.write(&checked.check, trace, "json", &trace.to_json());

@@ -87,7 +87,8 @@ impl Report<'_> {
         outputs.end(streams, &account, |format| !names_files_from_root(format));
         outputs.statistics(streams, &statistics::as_json(&checked));
         if let Some(folder) = &args.report.trace_dir {
-            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&account.run), streams));
+            let traces = artifacts::traces(&account.run).map(|(checked, trace)| (&checked.check, trace));
+            outputs.errors.record(artifacts::write_traces(session, folder, traces, streams));
         }
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {

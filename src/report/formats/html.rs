@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::account::{
-    Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, open_command,
+    Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, in_time, open_command,
 };
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
@@ -118,7 +118,9 @@ impl<'a> Runs<'a> {
             }
             match self.traces.iter().position(|known| std::ptr::eq(*known, trace)) {
                 Some(ix) => links.runs.push(ix),
-                None => links.commands.extend(open_command(trace, self.run.catalogue)),
+                None => {
+                    links.commands.extend(open_command(trace, self.run.catalogue, checked.time_left(), str::to_owned))
+                }
             }
         }
         links
@@ -164,7 +166,10 @@ fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option
     if trace.steps.len() > STEPS_MAX {
         return None;
     }
+    in_time(checked.time_left(), || page_by_replay(run, checked, trace))?
+}
 
+fn page_by_replay(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<PageRun> {
     let entry = run.catalogue.iter().find(|entry| entry.card().name == trace.instance.protocol).copied()?;
     let system = entry.build(&trace.instance).ok()?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;

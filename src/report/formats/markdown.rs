@@ -7,13 +7,16 @@ use quorate_core::exit::Exit;
 use quorate_core::trace::{Trace, story_labelled};
 use serde::{Deserialize, Serialize};
 
-use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Overall, Shared, diff, with_warnings};
+use crate::account::{
+    Account, Cause, ChangeAccount, CheckAccount, Finding, NOT_REPLAYED, Overall, Shared, diff, with_warnings,
+};
 use crate::program::CodeOrigin;
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::terminal::table::{row_status, total_line};
 use crate::report::traces::mermaid;
 use crate::report::{origin, plain, status_word, verdicts};
+use crate::run::CheckResult;
 use crate::text::markdown::{escaped, longest_run};
 use crate::text::visible::visible;
 
@@ -103,13 +106,13 @@ pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
 }
 
 /// A counterexample on a page of its own, with the labels of the protocol.
-pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]) -> String {
+pub(crate) fn labelled_page(trace: &Trace, checked: &CheckResult, catalogue: &[&dyn Entry]) -> String {
     format!(
         "# {}: {}\n\nCheck: {}\n\n{}",
         code(&trace.property),
         trace.verdict.word(),
-        escaped(check),
-        counterexample(&Finding::of(trace, catalogue), "")
+        escaped(&format!("{}: {}", checked.check.instance.protocol, checked.check.name)),
+        counterexample(&Finding::within(trace, catalogue, checked.time_left()), "")
     )
 }
 
@@ -199,10 +202,11 @@ fn counterexample(finding: &Finding<'_>, links: &str) -> String {
     let story =
         plain(&story_labelled(trace, labels)) + &String::from_iter(prints.lines().iter().map(|it| format!("{it}\n")));
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
+    let note = finding.is_cut.then(|| format!("Note: {NOT_REPLAYED}.\n\n"));
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
         escaped(labels.evidence(trace)),
-        finding.cause.as_ref().map(cause).unwrap_or_default(),
+        finding.cause.as_ref().map(cause).or(note).unwrap_or_default(),
         mermaid(trace, labels)
     )
 }

@@ -8,7 +8,7 @@ use quorate_core::sort::Arrange;
 use quorate_core::trace::{Outcome, Trace, brief_labelled, story_labelled};
 
 use super::code_file::{save, set_cause};
-use crate::account::{Cause, Finding, deviations};
+use crate::account::{Cause, Finding, NOT_REPLAYED, deviations};
 use crate::report::style::{FAINT, paint};
 use crate::run::Unsupported;
 use crate::text::visible::visible;
@@ -72,11 +72,12 @@ impl<'a> Layout<'a> {
         Self { width: self.width - 2, ..self }
     }
 
-    /// The texts of the traces of a check with this limit on time. In brief, traces with the same steps are printed once.
+    /// The texts of the traces of a check with this time left. In brief, traces with the same steps are printed once.
     ///
     /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
-    pub(in crate::report) fn stories(self, traces: &[&Trace], time: Option<Duration>) -> Vec<String> {
-        let mut findings: Vec<_> = traces.iter().map(|trace| Finding::within(trace, self.catalogue, time)).collect();
+    pub(in crate::report) fn stories(self, traces: &[&Trace], time_left: Option<Duration>) -> Vec<String> {
+        let mut findings: Vec<_> =
+            traces.iter().map(|trace| Finding::within(trace, self.catalogue, time_left)).collect();
         findings.arrange_by_key(|finding| finding.labels.breakdown().is_none());
         let mut distinct: Vec<(&Finding<'_>, String)> = Vec::new();
         for finding @ Finding { trace, labels, .. } in &findings {
@@ -125,6 +126,9 @@ impl<'a> Layout<'a> {
             cause.clone().and_then(|cause| if self.is_full() { Some(cause.sentence) } else { cause.brief })
         {
             text += &self.paragraph("cause:", &cause);
+        }
+        if finding.is_cut {
+            text += &self.paragraph("note:", NOT_REPLAYED);
         }
         if let Some(command) =
             finding.open_command(|code| if self.is_full() { code.to_owned() } else { self.short_name(code) })

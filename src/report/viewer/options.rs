@@ -90,8 +90,7 @@ pub(crate) fn labelled_options(
 ) -> Options {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
-    let possible = (0..successors.len()).map(|index| {
-        let action = system.action(state, index).written();
+    let possible = system.actions(state, successors.len()).written().into_iter().enumerate().map(|(index, action)| {
         let text = subject(&action, labels);
         let fault = successors.kind(index).is_fault() || labels.meaning(&action).is_some_and(Meaning::is_fault);
         Possible { index, kind: kind(&action, labels), fault, action, text }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use std::time::Duration;
+
 use quorate_core::engine::{Attempt, Decisions, Ended, Method, Statistics, StopReason, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::settle::Verdicts;
@@ -119,6 +121,12 @@ impl CheckResult {
             CheckConclusion::Searched(outcome) => Some(outcome),
             _ => None,
         }
+    }
+
+    /// What the check has left of its limit on time, if it has one.
+    pub(crate) fn time_left(&self) -> Option<Duration> {
+        let used_us = self.outcome().map_or(0, |outcome| outcome.decisions.statistics().elapsed_us);
+        Some(self.check.limits.time?.saturating_sub(Duration::from_micros(used_us)))
     }
 
     /// The verdict of the property with this name, if the check has searched for it.

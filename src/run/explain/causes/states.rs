@@ -188,9 +188,10 @@ impl Search<'_> {
         for action in actions {
             self.system.successors(&state, &mut successors);
             let wanted = essence(action, &[]);
+            let others = self.system.actions(&state, successors.len());
             let is_it = |(index, _): &(usize, _)| {
-                let other = self.system.action(&state, *index);
-                other.kind() == action.kind() && other.nodes() == action.nodes() && essence(&other, &[]) == wanted
+                let other = &others[*index];
+                other.kind() == action.kind() && other.nodes() == action.nodes() && essence(other, &[]) == wanted
             };
             let Some((_, successor)) = successors.iter().enumerate().find(is_it) else { continue };
             let mut next = state.clone();

@@ -126,7 +126,7 @@ impl Walker for Local {
         if let Some(refusal) = self.system.report_internals().failures.refusal() {
             return Err(format!("it cannot be checked: {refusal}"));
         }
-        Ok((0..self.successors.len()).map(|index| self.system.action(&self.states[state], index).written()).collect())
+        Ok(self.system.actions(&self.states[state], self.successors.len()).written())
     }
 
     fn take(&mut self, state: usize, index: usize) -> Result<usize, String> {
