@@ -6,6 +6,7 @@
 use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reaction, Reads, Reason, StepView};
+use crate::cancel;
 use crate::running::{caught, quietly};
 use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, Value, Word};
 
@@ -167,6 +168,7 @@ impl Labeller for Lookup<'_> {
     fn captions(&self) -> Vec<(Labelled, Option<String>, Value, Caption)> {
         let mut captions = Vec::new();
         for ((what, value), inputs) in &self.inputs {
+            cancel::point();
             let mut caption = quietly(|| caught(|| self.behaviour.caption(inputs[0]))).unwrap_or_default();
             caption.label = self.text(|| caption.label.take());
             caption.full = self.text(|| caption.full.take());

@@ -103,6 +103,10 @@ impl<'a> Basin<'a> {
             || !self.graph.system.internals().idling.is_idle(&self.graph.words(base), &self.graph.words(state))
     }
 
+    pub(super) fn members(&self) -> &Nodes<StateIx> {
+        &self.members
+    }
+
     pub(super) fn contains(&self, state: StateIx) -> bool {
         self.members.contains(&state)
     }

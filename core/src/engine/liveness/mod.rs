@@ -74,7 +74,7 @@ pub(super) use graph::Graph;
 use graph::StateIx;
 use lasso::Basin;
 use region::{Marks, Region};
-use stem::Ends;
+use stem::{Basins, Ends};
 pub(super) use watch::Watch;
 
 use super::exploration::{Ending, Finding, StopReason};
@@ -211,7 +211,7 @@ fn violation(
         return Ok(None);
     }
 
-    let basins = fair.into_iter().map(|component| Basin::new(graph, &marks, component)).collect();
+    let basins = Basins::new(fair.into_iter().map(|component| Basin::new(graph, &marks, component)).collect());
     let stops = region.stops.iter().copied().collect();
     Ends { graph, marks: &marks, kind, fairness, basins, stops }.shortest(watch)
 }

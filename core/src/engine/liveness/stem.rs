@@ -12,6 +12,8 @@
 //! | `leads-to` | if all its states miss the goal, from one with the trigger on |
 //! | any other | always, because only its end matters |
 
+use rustc_hash::FxHashMap;
+
 use super::graph::{Graph, Scratch, StateIx};
 use super::lasso::{Basin, NODES_IN_ALL_MAX, nodes_of_loop};
 use super::region::Marks;
@@ -20,6 +22,7 @@ use super::ways::{Layers, Nodes, Walk, Way};
 use crate::engine::exploration::{Ending, Path};
 use crate::engine::retrace::{States, walk};
 use crate::engine::{Finding, StopReason};
+use crate::sort::Arrange;
 use crate::system::{Fairness, PropertyKind};
 
 /// A state, and whether the goal has been missed ever since the trigger held. A property without a trigger starts
@@ -78,9 +81,35 @@ pub(super) struct Ends<'a> {
     pub(super) marks: &'a Marks,
     pub(super) kind: PropertyKind,
     pub(super) fairness: Fairness,
-    pub(super) basins: Vec<Basin<'a>>,
+    pub(super) basins: Basins<'a>,
     /// States that miss the goal and in which the run may stop.
     pub(super) stops: Nodes<StateIx>,
+}
+
+/// Disjoint basins. There can be one with millions of states, or thousands of small ones.
+pub(super) struct Basins<'a> {
+    /// The largest comes last.
+    all: Vec<Basin<'a>>,
+    /// For the states of all other basins: the index of theirs.
+    indices: FxHashMap<StateIx, usize>,
+}
+
+impl<'a> Basins<'a> {
+    pub(super) fn new(mut all: Vec<Basin<'a>>) -> Self {
+        all.arrange_by_key(|basin| basin.members().len());
+
+        let mut indices = FxHashMap::default();
+        for (ix, basin) in all.iter().enumerate().rev().skip(1) {
+            indices.extend(basin.members().iter().map(|state| (*state, ix)));
+        }
+        Self { all, indices }
+    }
+
+    /// The basin that has this state.
+    fn of(&self, state: StateIx) -> Option<&Basin<'a>> {
+        let largest = self.all.last().filter(|basin| basin.contains(state));
+        largest.or_else(|| Some(&self.all[*self.indices.get(&state)?]))
+    }
 }
 
 /// The best counterexample so far: its stem length, end nodes and loop length.
@@ -156,7 +185,7 @@ impl Ends<'_> {
             return best;
         }
 
-        let bases: Vec<(OnStem, &Basin<'_>)> = asked.filter_map(|node| Some((node, self.basin_of(node.0)?))).collect();
+        let bases: Vec<(OnStem, &Basin<'_>)> = asked.filter_map(|node| Some((node, self.basins.of(node.0)?))).collect();
         if let Some((length, nodes)) = shortest_loops(&bases, best_length - depth, spent) {
             return Some(Best { depth, nodes, end: End::Loop(length) });
         }
@@ -168,11 +197,6 @@ impl Ends<'_> {
         Some(Best { depth, nodes: bases.into_iter().map(|(node, _)| node).collect(), end: End::AnyLoop })
     }
 
-    /// The basin that has this state. Basins are disjoint.
-    fn basin_of(&self, state: StateIx) -> Option<&Basin<'_>> {
-        self.basins.iter().find(|basin| basin.contains(state))
-    }
-
     /// Completes a stem to a counterexample. The search has kept only the length of a loop, so its steps are computed
     /// here.
     fn finding(&self, stem: &Way<OnStem>, end: End) -> Finding {
@@ -180,7 +204,7 @@ impl Ends<'_> {
         let mut steps = stem.steps.clone();
 
         let base = *states.last().expect("a way has a start");
-        let round = match (end, self.basin_of(base)) {
+        let round = match (end, self.basins.of(base)) {
             (End::Stop, _) => None,
             (End::Loop(length), Some(basin)) => basin.least(base, length),
             (End::AnyLoop, Some(basin)) => Some(basin.any(base)),

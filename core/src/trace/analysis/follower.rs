@@ -88,7 +88,7 @@ impl<'a> Follower<'a> {
         self.cache.allows(self.work_max, self.bounds)
     }
 
-    /// The indices of the steps out of a state that are no faults.
+    /// The indices of the steps out of a state that are no faults, in ascending order.
     pub(super) fn faultless_steps(&mut self, state: &State) -> Vec<usize> {
         let transitions = self.cache.transitions(state);
         let successors = self.cache.successors(state);
@@ -150,8 +150,10 @@ impl<'a> Follower<'a> {
         // The step that has waited longest comes first, so a loop is likely to be fair.
         let successors = self.cache.successors(state);
         let faultless = self.faultless_steps(state);
-        let required =
-            successors.iter().enumerate().filter(|(index, step)| !step.optional && faultless.contains(index));
+        let required = successors
+            .iter()
+            .enumerate()
+            .filter(|(index, step)| !step.optional && faultless.binary_search(index).is_ok());
         let numbers = required.map(|(index, _)| (index, transitions[index].0));
         let (index, number) = numbers.min_by_key(|(_, number)| (plan.turns.get(number), self.cache.action(*number)))?;
 
