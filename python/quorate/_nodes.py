@@ -47,6 +47,7 @@ background: set[Any] = set()
 """The methods under `@task`."""
 actions: dict[Any, Action] = {}
 CHOICES_MAX = 16
+LISTED_OPTIONS_MAX = 64
 _own_calls: dict[Any, dict[str, Any]] = {}
 """The timers and options so far whose arguments have the `_KEY_TYPES`. Most steps set the same few."""
 _KEY_TYPES = SCALARS - {bool}
@@ -310,10 +311,38 @@ def _choice_keys(handler: Any) -> list[str]:
 
 
 def _open_choice(handler: Any, key: str, calls: list[dict[str, Any]]) -> None:
-    current_loop().choices[key] = Opaque({"#set": sorted((it for call in calls for it in call.values()), key=repr)})
+    options = sorted((fields for call in calls for fields in call.values()), key=repr)
+    current_loop().choices[key] = Opaque(_digest(options) or {"#set": options})
     if key != handler.__name__:
         calls = [{tag: {**fields, "~key": key} for tag, fields in call.items()} for call in calls]
     emit("choose", key, sorted(calls, key=repr))
+
+
+def _digest(options: list[dict[str, Any]]) -> str | None:
+    """What stands for the options of a wide choice in its node's state. Each of its steps would otherwise read them all.
+
+    None for few options, and for those that a symmetry must rename.
+    """
+    texts = _texts(options) if len(options) > LISTED_OPTIONS_MAX else ()
+    if len(texts) <= LISTED_OPTIONS_MAX or _has_node(options):
+        return None
+
+    from hashlib import sha256  # Few models need it, and it is slow to import.
+
+    return sha256(repr(sorted(texts)).encode(errors="backslashreplace")).hexdigest()
+
+
+def _has_node(json: Any) -> bool:
+    if type(json) is dict:
+        return "#node" in json or any(map(_has_node, json.values()))
+    return type(json) is list and any(map(_has_node, json))
+
+
+def _has_options(choice: Opaque, options: list[dict[str, Any]]) -> bool:
+    """Whether an open choice has exactly these options."""
+    if type(choice.json) is str:
+        return choice.json == _digest(options)
+    return _texts(choice.json["#set"]) == _texts(options)
 
 
 def _texts(options: list[dict[str, Any]]) -> set[str]:
@@ -508,7 +537,7 @@ class Node(Record):
             refuse("a choice needs at least one option")
         choices, shown = current_loop().choices, [fields for call in calls for fields in call.values()]
         keys = _choice_keys(handler)
-        if any(_texts(choices[key].json["#set"]) == _texts(shown) for key in keys if key in choices):
+        if any(_has_options(choices[key], shown) for key in keys if key in choices):
             return
         key = next((key for key in keys if key not in choices), None)
         if key is None:

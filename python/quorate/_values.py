@@ -71,10 +71,17 @@ class Opaque:
         return isinstance(other, Opaque) and is_same(self.json, other.json)
 
     def __hash__(self) -> int:
-        return 0
+        return _sum_of_hashes(self.json)
 
     def __repr__(self) -> str:
         return "..."
+
+
+def _sum_of_hashes(json: Any) -> int:
+    """A hash that does not depend on the order in which the checker has listed the members."""
+    if type(json) in (dict, list):
+        return sum(map(_sum_of_hashes, json.values() if type(json) is dict else json))
+    return hash((json,))
 
 
 class Encoded(Opaque):

@@ -3,6 +3,7 @@
 import shutil
 import signal
 import subprocess
+import sys
 
 from support import Case, long
 
@@ -89,6 +90,49 @@ class Limits(Case):
                 self.assertEqual(process.wait(60), 130)
                 self.assertIn("reachable in 1 step", process.stdout.read())
                 self.assert_resumes(check)
+
+
+class WideChoices(Case):
+    def test_the_steps_of_a_wide_choice_do_not_carry_its_options(self):
+        self.model("""
+            class Picker(Node):
+                picked = 0
+                def start(self): self.choose(self.pick, range(1, options + 1))
+                def pick(self, option): self.picked = option
+            options = param("options", 1, 1, 1000)
+            picker, _ = Picker.many(2)
+            @always
+            def small(): return picker.picked < options
+        """)
+        self.env["QUORATE_PYTHON"] = str(self.write("python", f'#!/bin/sh\ntee -a requests | "{sys.executable}" "$@"\n'))
+        (self.folder / "python").chmod(0o755)
+
+        self.quorate("check model.py -p options=300 --max-depth 1", 1, "violated in 1 step")
+        steps = [line for line in (self.folder / "requests").read_text().splitlines() if '"op":"choice"' in line[:40]]
+        self.assertGreaterEqual(len(steps), 300)
+        self.assertLess(max(map(len, steps)), 300)
+
+    def test_a_repeated_choice_is_the_open_one_at_any_width(self):
+        self.model("""
+            class Picker(Node):
+                picks = 0
+                def start(self):
+                    self.choose(self.pick, [(it, peer) for it in range(width)])
+                    self.choose(self.pick, [(it + shift, peer) for it in reversed(range(width))] * 2)
+                def pick(self, option): self.picks += 1
+            class Other(Node):
+                pass
+            width, shift = param("width", 1, 1, 100), param("shift", 0, 0, 1)
+            picker, other = Picker.one(), Other.one()
+            peer = other if param("names_node", False) else None
+            @always
+            def once(): return picker.picks <= 1
+        """)
+        for width in (64, 65):
+            for names_node in ("false", "true"):
+                check = f"check model.py -p width={width} -p names_node={names_node}"
+                self.quorate(check, 0)
+                self.quorate(f"{check} -p shift=1", 1, "violated in 2 steps")
 
 
 class Lengths(Case):

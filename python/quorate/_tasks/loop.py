@@ -71,7 +71,7 @@ class Loop:
         self.closed_sessions: dict[Key, int] = {}
         """By task: its sessions whose requests may still arrive, so that their names must not come again."""
         self.choices: dict[str, Any] = {}
-        """The options of each open `self.choose`, by its key."""
+        """The options of each open `self.choose`, or their digest, by its key."""
         self.action_counts: dict[str, int] = {}
         self.leftovers: frozenset[Any] = frozenset()
         """In a store: the requests and sessions of lost connections, each with its count."""
