@@ -1,8 +1,10 @@
-//! Reports convert the values of a protocol to plain data. That work grows no faster than the protocol's values.
+//! Reports convert the values of a protocol to plain data. That work grows no faster than the protocol's values, and
+//! it ends at the limit on time.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate::cluster::{Entry, entry};
+use quorate::exit::Exit;
 use serde::{Serialize, Serializer};
 
 /// A number that adds to one of the [`CONVERSIONS`] whenever it is converted. It becomes a text of that many bytes.
@@ -94,4 +96,55 @@ fn a_census_gives_up_on_very_large_states() {
 
     let (report, count) = check(20_000_000);
     assert!(report.contains("undecided") && count < 500, "{count}: {report}");
+}
+
+mod slow_labels {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::time::Duration;
+
+    pub static LABEL_COUNT: AtomicUsize = AtomicUsize::new(0);
+
+    /// All labels of the run together take 100 seconds.
+    fn slowly(number: usize) -> String {
+        LABEL_COUNT.fetch_add(1, Ordering::Relaxed);
+        std::thread::sleep(Duration::from_millis(500));
+        format!("Labelled {number}")
+    }
+
+    quorate::protocol! {
+        pub protocol SlowLabels;
+        enum Msg { Next(usize) }
+        role node: Counter { number: usize }
+        always small(node) { node.number < 200 }
+        labels {
+            message { Msg::Next(number) => ("{}", slowly(*number)) }
+        }
+    }
+
+    impl Role for Counter {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.send(cx.node, Msg::Next(1));
+        }
+
+        fn on_msg(&mut self, Msg::Next(number): Msg, cx: &mut Cx) {
+            self.number = number;
+            cx.send(cx.node, Msg::Next(number + 1));
+        }
+    }
+}
+
+#[test]
+fn the_limit_on_time_ends_the_replay_of_a_report_and_keeps_the_violation() {
+    // A busy machine needs a longer limit to find the violation.
+    let mut reports = [2, 8, 32].into_iter().map(|seconds| {
+        let line = format!("check slow-labels --search full --max-time {seconds}s");
+        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let exit = quorate::cli::run(&[entry::<slow_labels::SlowLabels>()], line.split(' '), &mut out, &mut err);
+        (exit, String::from_utf8(out).unwrap())
+    });
+    let (_, report) = reports.find(|(exit, _)| *exit == Exit::Differs).unwrap();
+
+    assert!(report.contains("small is violated after 200 steps") && report.contains("Next(200)"), "{report}");
+    assert!(report.contains("has ended the replay of this run") && !report.contains("Labelled"), "{report}");
+    assert!((1..200).contains(&slow_labels::LABEL_COUNT.load(Ordering::Relaxed)));
 }
