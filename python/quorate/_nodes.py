@@ -319,7 +319,7 @@ def _open_choice(handler: Any, key: str, calls: list[dict[str, Any]]) -> None:
 
 
 def _digest(options: list[dict[str, Any]]) -> str | None:
-    """What stands for the options of a wide choice in its node's state. Each of its steps would otherwise read them all.
+    """What a node's state has in the place of many options. Each of their steps would otherwise read them all.
 
     None for few options, and for those that a symmetry must rename.
     """
@@ -329,7 +329,7 @@ def _digest(options: list[dict[str, Any]]) -> str | None:
 
     from hashlib import sha256  # Few models need it, and it is slow to import.
 
-    return sha256(repr(sorted(texts)).encode(errors="backslashreplace")).hexdigest()
+    return sha256(repr(sorted(texts)).encode()).hexdigest()
 
 
 def _has_node(json: Any) -> bool:
@@ -347,7 +347,7 @@ def _has_options(choice: Opaque, options: list[dict[str, Any]]) -> bool:
 
 def _texts(options: list[dict[str, Any]]) -> set[str]:
     """Options in a form that does not depend on how the checker has sorted them."""
-    return {repr([(name, encode(decode(fields[name]))) for name in sorted(fields)]) for fields in options}
+    return {canonical({name: encode(decode(value)) for name, value in fields.items()}) for fields in options}
 
 
 class Ref(NodeId, Generic[Role]):

@@ -3,7 +3,6 @@
 import shutil
 import signal
 import subprocess
-import sys
 
 from support import Case, long
 
@@ -93,24 +92,20 @@ class Limits(Case):
 
 
 class WideChoices(Case):
-    def test_the_steps_of_a_wide_choice_do_not_carry_its_options(self):
+    def test_a_wide_choice_adds_little_to_the_state_of_its_node(self):
         self.model("""
+            from quorate._tasks.waits import current_loop
             class Picker(Node):
-                picked = 0
-                def start(self): self.choose(self.pick, range(1, options + 1))
-                def pick(self, option): self.picked = option
-            options = param("options", 1, 1, 1000)
-            picker, _ = Picker.many(2)
+                size = 0
+                def start(self):
+                    self.choose(self.pick, range(300))
+                    self.size = len(repr(current_loop().choices["pick"].json))
+                def pick(self, option): pass
+            picker = Picker.one()
             @always
-            def small(): return picker.picked < options
+            def small(): return 0 < picker.size < 100
         """)
-        self.env["QUORATE_PYTHON"] = str(self.write("python", f'#!/bin/sh\ntee -a requests | "{sys.executable}" "$@"\n'))
-        (self.folder / "python").chmod(0o755)
-
-        self.quorate("check model.py -p options=300 --max-depth 1", 1, "violated in 1 step")
-        steps = [line for line in (self.folder / "requests").read_text().splitlines() if '"op":"choice"' in line[:40]]
-        self.assertGreaterEqual(len(steps), 300)
-        self.assertLess(max(map(len, steps)), 300)
+        self.quorate("check model.py", 0)
 
     def test_a_repeated_choice_is_the_open_one_at_any_width(self):
         self.model("""
@@ -133,6 +128,27 @@ class WideChoices(Case):
                 check = f"check model.py -p width={width} -p names_node={names_node}"
                 self.quorate(check, 0)
                 self.quorate(f"{check} -p shift=1", 1, "violated in 2 steps")
+
+    def test_the_order_of_attributes_makes_no_other_choice(self):
+        self.model("""
+            class Job:
+                def __init__(self, size): self.size, self.is_done = size, False
+            class Picker(Node):
+                picks = 0
+                def start(self):
+                    self.offer()
+                    self.set_timer(self.offer)
+                def offer(self):
+                    if self.picks == 0:
+                        self.choose(self.pick, [Job(size) for size in range(width)])
+                def pick(self, job): self.picks += 1
+            width = param("width", 1, 1, 100)
+            picker = Picker.one()
+            @always
+            def once(): return picker.picks <= 1
+        """)
+        for width in (2, 65):
+            self.quorate(f"check model.py -p width={width}", 0)
 
 
 class Lengths(Case):
