@@ -1,4 +1,4 @@
-"""Measures how a check grows with ten times the state, the enabled steps, the depth or the length of a run. It needs Unix.
+"""Measures checks with ten times the state, the enabled steps, the depth or the length of a run. It needs Unix.
 
 Usage: python3 benches/tenfold/measure.py QUORATE [MODEL ...]
 

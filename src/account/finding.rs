@@ -9,20 +9,19 @@
 //! Open: quorate explore q1:…
 //! ```
 
-use std::time::Duration;
-
 use quorate_core::cluster::Entry;
 use quorate_core::system::Breakdown;
 use quorate_core::trace::{Code, Labels, Outcome, Step, Trace, event_of};
 use serde::Serialize;
 
-use super::cause::{Cause, in_time};
+use super::cause::Cause;
 use crate::program;
 use crate::program::printing::Prints;
+use crate::run::ReplayTime;
 
-/// What a report says in the place of the cause, if the replay of a run was cut.
+/// What a report says if the replay of a run was cut.
 pub(crate) const NOT_REPLAYED: &str =
-    "a signal or the limit on time has ended the replay of this run, so it lacks the model's labels and its cause";
+    "a signal or a limit has ended the replay of this run, so its labels, its cause and its command may be missing";
 
 /// How a run ends.
 #[derive(Clone, Copy, Serialize)]
@@ -45,7 +44,7 @@ pub(crate) struct Finding<'a> {
     /// The code of the run; `None` if its protocol is not in the catalogue.
     pub(crate) code: Option<String>,
     pub(crate) prints: Prints,
-    /// Whether its replay was cut. It then has only what the trace stores.
+    /// Whether a replay was cut. It may then have only what the trace stores.
     pub(crate) is_cut: bool,
     /// The option that loads the model, ready to append to a command.
     load_option: String,
@@ -71,28 +70,25 @@ pub(crate) struct StepAccount<'a> {
 impl<'a> Finding<'a> {
     /// Replays a trace with its protocol from the catalogue, and derives its cause and its code.
     pub(crate) fn of(trace: &'a Trace, catalogue: &[&dyn Entry]) -> Self {
-        Self::within(trace, catalogue, None)
+        Self::within(trace, catalogue, ReplayTime::default())
     }
 
-    /// Like [`of`](Self::of), for a check with this time left.
-    pub(crate) fn within(trace: &'a Trace, catalogue: &[&dyn Entry], time_left: Option<Duration>) -> Self {
-        let load_option = program::load_option(catalogue, &trace.instance.protocol);
-        let replay = || (Labels::of(trace, catalogue), Code::of_trace(trace, catalogue), Prints::of(trace, catalogue));
+    /// Like [`of`](Self::of), for a check with this time for replays.
+    pub(crate) fn within(trace: &'a Trace, catalogue: &[&dyn Entry], time: ReplayTime<'_>) -> Self {
+        // The quickest comes first, because a cut replay prevents the later ones.
+        let code = code_of(trace, catalogue, time);
+        let labels = time.replay(|| Labels::of(trace, catalogue));
+        let prints = time.replay(|| Prints::of(trace, catalogue));
 
-        let Some((labels, code, prints)) = in_time(time_left, replay) else {
-            let labels = Labels::of(trace, &[]);
-            return Self {
-                trace,
-                labels,
-                cause: None,
-                code: None,
-                prints: Prints::default(),
-                is_cut: true,
-                load_option,
-            };
-        };
-        let cause = Cause::within(trace, &labels, catalogue, time_left);
-        Self { trace, labels, cause, code: code.ok(), prints, is_cut: false, load_option }
+        Self {
+            trace,
+            cause: labels.as_ref().and_then(|labels| Cause::within(trace, labels, catalogue, time)),
+            labels: labels.unwrap_or_else(|| Labels::of(trace, &[])),
+            code,
+            is_cut: prints.is_none(),
+            prints: prints.unwrap_or_default(),
+            load_option: program::load_option(catalogue, &trace.instance.protocol),
+        }
     }
 
     /// How the run ends. A panic or a refusal comes before the verdict of the trace, which cannot tell them apart.
@@ -156,12 +152,16 @@ impl<'a> StepAccount<'a> {
 pub(crate) fn open_command(
     trace: &Trace,
     catalogue: &[&dyn Entry],
-    time_left: Option<Duration>,
+    time: ReplayTime<'_>,
     name: impl FnOnce(&str) -> String,
 ) -> Option<String> {
-    let code = in_time(time_left, || Code::of_trace(trace, catalogue))?.ok()?;
+    let code = code_of(trace, catalogue, time)?;
     let load_option = program::load_option(catalogue, &trace.instance.protocol);
     Some(explore_command(&name(&code), &load_option))
+}
+
+fn code_of(trace: &Trace, catalogue: &[&dyn Entry], time: ReplayTime<'_>) -> Option<String> {
+    time.replay(|| Code::of_trace(trace, catalogue))?.ok()
 }
 
 pub(crate) fn explore_command(run: &str, load_option: &str) -> String {

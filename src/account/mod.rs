@@ -47,7 +47,7 @@ mod unstarted;
 mod walks;
 mod whole;
 
-pub(crate) use cause::{Cause, LateMessage, deviations, in_time, missed_messages};
+pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
 #[cfg(feature = "explorer")]

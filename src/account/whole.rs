@@ -257,7 +257,7 @@ impl<'a> CheckAccount<'a> {
     pub(crate) fn findings(&self) -> &[Finding<'a>] {
         self.findings.get_or_init(|| {
             let traces = failing_traces(self.result);
-            traces.into_iter().map(|trace| Finding::within(trace, self.catalogue, self.result.time_left())).collect()
+            traces.into_iter().map(|trace| Finding::within(trace, self.catalogue, self.result.replay_time())).collect()
         })
     }
 

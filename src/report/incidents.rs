@@ -73,7 +73,7 @@ pub(crate) fn story(summary: &Summary, run: &RunResult<'_>, layout: Layout<'_>) 
         text += &match checked.outcome().filter(|_| checked.exit() == Exit::Expected) {
             None => format!("  {}\n", status_word(checked)),
             Some(_) if name == "bug" && !shown.is_empty() => {
-                parameters(&checked.check) + &layout.stories(&shown, checked.time_left()).join("\n")
+                parameters(&checked.check) + &layout.stories(&shown, checked.replay_time()).join("\n")
             }
             Some(outcome) => verdicts(outcome, &broken),
         };

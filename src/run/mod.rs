@@ -39,7 +39,7 @@ pub(crate) use explain::{
 };
 pub(crate) use result::record::Record;
 pub(crate) use result::{
-    CheckConclusion, CheckOutcome, Ground, Objection, Rank, Unsupported, by_importance, is_proved, remedy,
+    CheckConclusion, CheckOutcome, Ground, Objection, Rank, ReplayTime, Unsupported, by_importance, is_proved, remedy,
 };
 pub use result::{CheckResult, Failure};
 #[cfg(feature = "commands")]

@@ -9,16 +9,14 @@
 //! | neither | `the violation also occurs without the 2 faults of this run` |
 //! | unknown | ``server crashes at step 2, `Ack` to client is lost at step 5 (the violation may not need that)`` |
 
-use std::time::Duration;
-
 use quorate_core::cluster::{Entry, find_entry};
 use quorate_core::model::Budget;
 use quorate_core::system::{Action, Explain, Meaning, StepKind};
 use quorate_core::trace::{Labels, Need, Trace, Written, needs_of};
 
 use super::late::LateMessage;
-use super::overtime::in_time;
 use super::quotes::quote;
+use crate::run::ReplayTime;
 use crate::text::numbers::counted;
 
 /// The most faults that are named. The others are counted.
@@ -34,8 +32,7 @@ pub(super) struct FaultyRun<'a> {
     pub(super) catalogue: &'a [&'a dyn Entry],
     /// The system of the trace, if the caller has it. Otherwise the catalogue builds one.
     pub(super) system: Option<&'a dyn Explain>,
-    /// What the check has left of a limit on time.
-    pub(super) time_left: Option<Duration>,
+    pub(super) time: ReplayTime<'a>,
 }
 
 /// What a report says about some steps of a run.
@@ -144,7 +141,7 @@ impl FaultyRun<'_> {
     fn test<T>(self, test: impl FnOnce(&dyn Explain) -> T) -> Option<T> {
         let built = self.entry().filter(|_| self.system.is_none()).and_then(|it| it.build(&self.trace.instance).ok());
         let system = self.system.or(built.as_deref())?;
-        in_time(self.time_left, || test(system))
+        self.time.attempt(|| test(system))
     }
 
     /// The fault of a step, with its number.

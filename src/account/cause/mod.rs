@@ -20,12 +20,10 @@
 mod faults;
 mod late;
 mod missed;
-mod overtime;
 mod quotes;
 mod rerun;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use quorate_core::cluster::{Entry, Instance, find_entry};
 use quorate_core::model::{Environment, FAULTS};
@@ -39,8 +37,8 @@ use serde::{Deserialize, Serialize};
 use self::faults::{Blame, FaultyRun};
 pub(crate) use self::late::LateMessage;
 pub(crate) use self::missed::missed_messages;
-pub(crate) use self::overtime::in_time;
 pub(super) use self::quotes::{effect, quote};
+use crate::run::ReplayTime;
 use crate::text::visible::visible;
 
 /// A report's name for the correct protocol. That may be a fork with a bug of its own, so no report calls it correct.
@@ -79,17 +77,17 @@ impl Cause {
     /// The cause of a counterexample. It says less if its protocol is not in the catalogue. `None` for a witness, and for a
     /// refusal that declares a mistake in the model, since that explains itself.
     pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
-        Self::within(trace, labels, catalogue, None)
+        Self::within(trace, labels, catalogue, ReplayTime::default())
     }
 
-    /// Like [`of`](Self::of), for a check with this time left.
+    /// Like [`of`](Self::of), for a check with this time for replays.
     pub(super) fn within(
         trace: &Trace,
         labels: &Labels,
         catalogue: &[&dyn Entry],
-        time_left: Option<Duration>,
+        time: ReplayTime<'_>,
     ) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: None, time_left })
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: None, time })
     }
 
     /// Like [`of`](Self::of), for a caller that has the system of the trace.
@@ -99,7 +97,7 @@ impl Cause {
         catalogue: &[&dyn Entry],
         system: &dyn Explain,
     ) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system), time_left: None })
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system), time: ReplayTime::default() })
     }
 
     fn of_run(run: FaultyRun<'_>) -> Option<Self> {
@@ -207,7 +205,7 @@ impl Suspects {
 
 /// The clause about the faults of a run. `None` if it has none.
 pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
-    FaultyRun { trace, labels, catalogue, system: None, time_left: None }.blame_faults().into_clause()
+    FaultyRun { trace, labels, catalogue, system: None, time: ReplayTime::default() }.blame_faults().into_clause()
 }
 
 fn late_clause(LateMessage { message, before }: &LateMessage, trace: &Trace, labels: &Labels) -> String {

@@ -21,6 +21,7 @@ mod steps;
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use quorate_core::cancel;
 use quorate_core::cluster::Entry;
 
 pub(crate) use self::steps::Prints;
@@ -69,8 +70,12 @@ fn may_print(entry: &dyn Entry) -> bool {
 /// Runs code of a model, and returns what it prints.
 fn capture(run: &dyn Fn()) -> String {
     RECORDED.set(Some(String::new()));
-    let in_this_process = diversion::capture(run);
-    in_this_process + &RECORDED.take().unwrap_or_default()
+    // A cancellation must wait until the streams are restored.
+    let in_this_process = diversion::capture(&|| _ = cancel::within(None, run));
+    let printed = in_this_process + &RECORDED.take().unwrap_or_default();
+
+    cancel::point();
+    printed
 }
 
 /// Notes that a model in Python has been loaded whose source uses `print`.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::account::{
-    Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, in_time, open_command,
+    Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, open_command,
 };
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
@@ -119,7 +119,12 @@ impl<'a> Runs<'a> {
             match self.traces.iter().position(|known| std::ptr::eq(*known, trace)) {
                 Some(ix) => links.runs.push(ix),
                 None => {
-                    links.commands.extend(open_command(trace, self.run.catalogue, checked.time_left(), str::to_owned))
+                    links.commands.extend(open_command(
+                        trace,
+                        self.run.catalogue,
+                        checked.replay_time(),
+                        str::to_owned,
+                    ));
                 }
             }
         }
@@ -166,7 +171,7 @@ fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option
     if trace.steps.len() > STEPS_MAX {
         return None;
     }
-    in_time(checked.time_left(), || page_by_replay(run, checked, trace))?
+    checked.replay_time().attempt(|| page_by_replay(run, checked, trace))?
 }
 
 fn page_by_replay(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<PageRun> {

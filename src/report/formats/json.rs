@@ -257,6 +257,9 @@ fn finding(finding: &Finding<'_>) -> Json {
     if !labels.blocked().is_empty() {
         described["blocked"] = json!(labels.blocked());
     }
+    if finding.is_cut {
+        described["cut"] = json!(true);
+    }
     described
 }
 

@@ -112,7 +112,7 @@ pub(crate) fn labelled_page(trace: &Trace, checked: &CheckResult, catalogue: &[&
         code(&trace.property),
         trace.verdict.word(),
         escaped(&format!("{}: {}", checked.check.instance.protocol, checked.check.name)),
-        counterexample(&Finding::within(trace, catalogue, checked.time_left()), "")
+        counterexample(&Finding::within(trace, catalogue, checked.replay_time()), "")
     )
 }
 

@@ -1,7 +1,6 @@
 //! Counterexamples in short or in full.
 
 use std::path::Path;
-use std::time::Duration;
 
 use quorate_core::cluster::{Entry, find_entry};
 use quorate_core::sort::Arrange;
@@ -10,6 +9,7 @@ use quorate_core::trace::{Outcome, Trace, brief_labelled, story_labelled};
 use super::code_file::{save, set_cause};
 use crate::account::{Cause, Finding, NOT_REPLAYED, deviations};
 use crate::report::style::{FAINT, paint};
+use crate::run::ReplayTime;
 use crate::run::Unsupported;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
@@ -72,12 +72,11 @@ impl<'a> Layout<'a> {
         Self { width: self.width - 2, ..self }
     }
 
-    /// The texts of the traces of a check with this time left. In brief, traces with the same steps are printed once.
+    /// The texts of the traces of a check with this time for replays. In brief, traces with the same steps are printed once.
     ///
     /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
-    pub(in crate::report) fn stories(self, traces: &[&Trace], time_left: Option<Duration>) -> Vec<String> {
-        let mut findings: Vec<_> =
-            traces.iter().map(|trace| Finding::within(trace, self.catalogue, time_left)).collect();
+    pub(in crate::report) fn stories(self, traces: &[&Trace], time: ReplayTime<'_>) -> Vec<String> {
+        let mut findings: Vec<_> = traces.iter().map(|trace| Finding::within(trace, self.catalogue, time)).collect();
         findings.arrange_by_key(|finding| finding.labels.breakdown().is_none());
         let mut distinct: Vec<(&Finding<'_>, String)> = Vec::new();
         for finding @ Finding { trace, labels, .. } in &findings {

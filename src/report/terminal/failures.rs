@@ -67,7 +67,7 @@ impl FailureLog {
         let mut text = heading + &why;
         for trace in new {
             let name = |code: &str| layout.short_name(code);
-            let command = crate::account::open_command(trace, layout.catalogue, checked.time_left(), name);
+            let command = crate::account::open_command(trace, layout.catalogue, checked.replay_time(), name);
             text.extend(command.map(|command| format!("  {} {command}\n", paint(FAINT, "open:"))));
             self.shown.push(trace.clone());
         }
@@ -100,7 +100,7 @@ fn report(checked: &CheckResult, layout: Layout<'_>, is_shown: &dyn Fn(&Trace) -
         CheckConclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
         CheckConclusion::Searched(outcome) => {
             let traces = Vec::from_iter(failing_traces(checked).into_iter().filter(|trace| is_shown(trace)));
-            let stories = layout.indented().stories(&traces, checked.time_left());
+            let stories = layout.indented().stories(&traces, checked.replay_time());
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             let reasons = reasons(outcome, layout) + &super::census::after_limit(checked);
             let next = next_line(checked, layout).map_or_else(|| again(checked), |line| format!("\n  {line}"));

@@ -44,7 +44,7 @@ fn story_past_fault(checked: &CheckResult, entry: &dyn Entry, layout: Layout<'_>
 /// The counterexample of a question with the fault that it asks about, if the shortest one has none.
 fn story_with_fault(checked: &CheckResult, entry: &dyn Entry, property: &str, layout: Layout<'_>) -> Option<String> {
     let trace = counterexample_with_fault(checked, entry, property)?;
-    let story = layout.stories(&[&trace], checked.time_left()).concat();
+    let story = layout.stories(&[&trace], checked.replay_time()).concat();
     Some(format!("{story}{}  the same steps also violate it without the fault\n\n", paint(FAINT, "note:")))
 }
 

@@ -305,7 +305,7 @@ pub(super) fn stories(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<
     let mut order = by_importance(check, find_entry(layout.catalogue, &check.instance.protocol), &outcome.properties);
     order.arrange_by_key(|ix| outcome.verdict(*ix) != Verdict::Violated);
     let traces = order.into_iter().filter(is_wanted).filter_map(|ix| outcome.traces[ix].as_ref());
-    let mut stories = layout.stories(&Vec::from_iter(traces), checked.time_left());
+    let mut stories = layout.stories(&Vec::from_iter(traces), checked.replay_time());
     if matches!(runs, Runs::Main) && check.selected.is_empty() && !layout.is_full() && stories.len() > 1 {
         stories.truncate(1);
         stories[0] += &format!("{}  --property NAME prints the run of another violation\n", paint(FAINT, "more:"));

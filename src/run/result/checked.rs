@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use quorate_core::engine::{Attempt, Decisions, Ended, Method, Statistics, StopReason, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::settle::Verdicts;
@@ -14,6 +16,7 @@ use quorate_core::trace::Trace;
 use super::failure::{Failure, failures_of};
 use super::objection::Objection;
 use super::remedy::{BoundEdit, Change, Remedy};
+use super::replay_time::{ReplayTime, Replays};
 use super::taken::TakenSteps;
 use super::unsupported::Unsupported;
 use crate::spec::{CheckRequest, Expected};
@@ -101,6 +104,8 @@ pub struct CheckOutcome {
     pub(crate) work: u64,
     /// The caveats that fail the check. The account adds them when the whole run has ended.
     pub(crate) objections: Vec<Objection>,
+    /// Its copies share this.
+    pub(in crate::run) replays: Arc<Mutex<Replays>>,
 }
 
 /// Whether some property holds and none is violated. Only then does it matter what a search has not tested.
@@ -123,10 +128,14 @@ impl CheckResult {
         }
     }
 
-    /// What the check has left of its limit on time, if it has one.
-    pub(crate) fn time_left(&self) -> Option<Duration> {
-        let used_us = self.outcome().map_or(0, |outcome| outcome.decisions.statistics().elapsed_us);
-        Some(self.check.limits.time?.saturating_sub(Duration::from_micros(used_us)))
+    /// The time in which reports may replay its runs.
+    pub(crate) fn replay_time(&self) -> ReplayTime<'_> {
+        let outcome = self.outcome();
+        let used = Duration::from_micros(outcome.map_or(0, |outcome| outcome.decisions.statistics().elapsed_us));
+        ReplayTime {
+            left: self.check.limits.time.map(|limit| limit.saturating_sub(used)),
+            replays: outcome.map(|outcome| &*outcome.replays),
+        }
     }
 
     /// The verdict of the property with this name, if the check has searched for it.
@@ -244,6 +253,7 @@ impl CheckOutcome {
             switched_off: Vec::new(),
             work: 0,
             objections: Vec::new(),
+            replays: Arc::default(),
         }
     }
 

@@ -282,6 +282,7 @@ impl OutcomeRecord {
             switched_off: Vec::new(),
             work: 0,
             objections: Vec::new(),
+            replays: std::sync::Arc::default(),
         })
     }
 }

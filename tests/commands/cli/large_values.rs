@@ -105,6 +105,7 @@ mod slow_labels {
     pub static LABEL_COUNT: AtomicUsize = AtomicUsize::new(0);
 
     /// All labels of the run together take 100 seconds.
+    #[expect(clippy::disallowed_methods, reason = "the model must be slower than any limit of the test")]
     fn slowly(number: usize) -> String {
         LABEL_COUNT.fetch_add(1, Ordering::Relaxed);
         std::thread::sleep(Duration::from_millis(500));
