@@ -20,6 +20,13 @@ const ITEMS_MAX: usize = 8;
 pub(super) fn list(session: &Session<'_>, args: &FindArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let query = args.words.join(" ");
     let is_json = args.list.output == FormatArg::Json;
+
+    // Each command about a user's Rust first asks for this list, so it must not read all specs of the project.
+    if is_json && query.is_empty() {
+        write!(streams.out, "{}", protocols::list_json(session.catalogue))?;
+        return Ok(Exit::Expected);
+    }
+
     let mut entries = session.catalogue.to_vec();
     let mut files = Vec::from_iter(not_loaded(session.workspace()).into_iter().map(|path| path.display().to_string()));
     let mut best = String::new();
