@@ -13,7 +13,7 @@ use super::error::BuildError;
 use super::inputs::{Before, Inputs};
 use super::recipe::{Priority, Recipe};
 use super::tools::Tools;
-use super::{allocator, linker};
+use super::{allocator, linker, machine};
 use crate::text::style::{FAINT, paint};
 use crate::text::visible::visible;
 
@@ -34,7 +34,7 @@ pub(crate) struct Built {
     pub(crate) sources: Vec<PathBuf>,
     /// Whether it has quorate's feature `cli`.
     pub(crate) has_cli: bool,
-    /// What its allocator and cargo's configuration add to the environment in which it runs.
+    /// What its allocator, its machine and cargo's configuration add to the environment in which it runs.
     pub(crate) variables: BTreeMap<String, String>,
 }
 
@@ -84,7 +84,13 @@ pub(super) fn build(sources: &Sources<'_>, key: &str, tools: &mut Tools<'_>) -> 
     };
 
     let (name, value) = allocator::VARIABLE;
-    let variables = BTreeMap::from([(name.to_owned(), value.to_owned())]);
+    let mut variables = BTreeMap::from([(name.to_owned(), value.to_owned())]);
+
+    // The user's own value may have other settings, so it stays.
+    let (name, value) = machine::VARIABLE;
+    if recipe.priority == Priority::FastSearch && tools.variable(name).is_none() {
+        variables.insert(name.to_owned(), value.to_owned());
+    }
     Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables })
 }
 

@@ -3,6 +3,10 @@
 /// On Linux the program has fixed addresses. So it need not relocate the engine's tables at each start.
 const OF_SYSTEM: Option<&str> = if cfg!(target_os = "linux") { Some("-Crelocation-model=static") } else { None };
 
+/// The variable that keeps glibc from its routines for AVX-512. Their `memcmp` loads short vectors under a mask, which is
+/// slow if the address is invalid, as that of an empty `Vec` is. Other systems ignore it.
+pub(super) const VARIABLE: (&str, &str) = ("GLIBC_TUNABLES", "glibc.cpu.hwcaps=-AVX512VL");
+
 /// The compiler's options for this machine. Machines that share a cache may have different ones, and then need separate builds.
 pub(super) fn options() -> Vec<&'static str> {
     OF_SYSTEM.into_iter().chain(of_processor()).collect()
