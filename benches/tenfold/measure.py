@@ -30,8 +30,8 @@ DEEP = "-p length=10000000 --property short --search full --max-states {0}"
 JOBS = [
     Job("bytes in a state", 30_000, [("-p ballast={0} -p length=30 --property short", 1)]),
     Job("enabled steps", 1_000, [("-p options={0} -p repeats=true --property stays", 1)]),
-    Job("steps of a counterexample", 2_000, [("-p length={0} --property short", 1)]),
-    Job("steps of a loop", 2_000, [("-p length={0} -p repeats=true --property stays", 1)]),
+    Job("rounds of a counterexample", 2_000, [("-p length={0} --property short", 1)]),
+    Job("rounds of a loop", 2_000, [("-p length={0} -p repeats=true --property stays", 1)]),
     Job("levels, saved and resumed", 10_000, [(f"{DEEP} --checkpoint saved", 3), (f"{DEEP} --resume saved", 3)]),
 ]
 
