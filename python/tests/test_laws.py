@@ -119,7 +119,9 @@ class Laws(Comparison):
         model = services.model(timing=random.choice(["late=2, timeouts=3", "late=2, delay=1, tick=1"]))
         fault = random.choice([it for it in FAULTS if "partitions" not in it]).format(1)
         options = f"{fault} --network {random.choice(['unordered', 'fifo'])}"
-        kept = self.check(f"import quorate\nquorate._declare.chosen['edition'] = 'former-calls'\n{model}", options)
+        # A whole former edition would also have other stores, to which a lost request is never sent again.
+        keeps_reads = "import quorate\nquorate._environment.settings.has_former_calls = lambda: True"
+        kept = self.check(f"{keeps_reads}\n{model}", options)
         replaced = self.check(model, options)
         self.assert_kept(kept, replaced)
         self.assert_not_hidden(replaced, kept)
