@@ -244,7 +244,7 @@ impl<'a> Parts<'a> {
         let (own, inbox) = self.words.parts(node, word);
 
         // The other leaves get this number too, and no link of the part leads to them.
-        let mut inboxes: Inboxes = smallvec::from_elem(inbox, self.leaf_of.len());
+        let mut inboxes = Inboxes::from_elem(inbox, self.leaf_of.len());
         self.hubs.iter().zip(sent).for_each(|(hub, sent)| inboxes[*hub] = *sent);
         let own = prune(pruner, own, &mut inboxes);
 

@@ -169,7 +169,7 @@ impl<'a> Lines<'a> {
         // Each configuration has the index of the one before it, and the call between them.
         let mut seen: IndexMap<Configuration, Option<(usize, usize)>, _> =
             IndexMap::with_capacity_and_hasher(USUAL_CONFIGURATIONS, FxBuildHasher);
-        seen.insert(Configuration { taken: smallvec::from_elem(0, self.all.len()), object }, None);
+        seen.insert(Configuration { taken: SmallVec::from_elem(0, self.all.len()), object }, None);
         let mut open: Vec<usize> = vec![0];
         let mut best = 0;
         let mut best_count = 0;

@@ -158,7 +158,7 @@ impl Orbits {
     #[inline]
     fn signatures(&mut self, network: &mut Network<'_>, images: &mut Images, state: &[Word]) -> Signatures {
         let node_count = network.graphs.node_count();
-        let mut signatures: Signatures = smallvec::from_elem(0, node_count);
+        let mut signatures = Signatures::from_elem(0, node_count);
 
         for &word in &state[..node_count] {
             let cached = self.share_rows.get(word as usize).copied().flatten();

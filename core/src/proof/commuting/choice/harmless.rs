@@ -198,7 +198,7 @@ impl Harmless {
 
         // The last entry of the scene stays the initial history. The property does not read it, so any will do.
         let initial_history = graphs.nodes().start().0[node_count];
-        let mut scene: Scene = smallvec::from_elem(initial_history, node_count + 1);
+        let mut scene = Scene::from_elem(initial_history, node_count + 1);
         // That the goal of a liveness property is missing in one state is no finding.
         let is_safety = conditions.kind(property_ix).shows_in() == ShowsIn::State;
 

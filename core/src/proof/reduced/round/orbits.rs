@@ -135,7 +135,7 @@ impl ImageChooser {
     /// does not depend on the order of the nodes.
     fn signatures_of(&mut self, words: &mut RoundWords<'_>, node_words: &[Word]) -> Signatures {
         let node_count = node_words.len();
-        let mut sums: Signatures = smallvec::from_elem(0, node_count);
+        let mut sums = Signatures::from_elem(0, node_count);
 
         for &word in node_words {
             let start = word as usize * node_count;
