@@ -283,7 +283,6 @@ pub(crate) fn subcommands() -> &'static [Subcommand] {
 }
 
 /// See [`Program::forked_from`].
-#[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) fn original() -> Option<Box<dyn Entry>> {
     PROGRAM.get()?.original.map(|entry| entry())
 }

@@ -6,7 +6,6 @@ pub(crate) mod file_kind;
 pub(crate) mod log_commands;
 pub(crate) mod markdown;
 pub(crate) mod numbers;
-#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "the command line uses the rest"))]
 pub(crate) mod ranking;
 pub(crate) mod shell;
 pub(crate) mod style;

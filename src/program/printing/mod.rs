@@ -37,7 +37,6 @@ thread_local! {
 
 /// Without a diversion, what a model in Rust prints goes where it would in any program.
 #[cfg(not(all(unix, feature = "commands")))]
-#[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) mod diversion {
     pub(super) fn may_have_printed() -> bool {
         false

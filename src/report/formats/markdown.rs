@@ -21,7 +21,6 @@ use crate::text::markdown::{escaped, longest_run};
 use crate::text::visible::visible;
 
 /// The offline page of a failure among the artifacts of a CI job.
-#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line writes artifacts"))]
 pub(crate) struct Artifact<'a> {
     pub(crate) trace: &'a Trace,
     pub(crate) file: String,

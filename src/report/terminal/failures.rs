@@ -13,7 +13,6 @@ use crate::text::numbers::counted;
 use crate::text::visible::visible;
 
 /// The checks that did not pass, the worst first. It leaves out what a change or a worse check shows.
-#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line compares versions"))]
 pub(crate) fn failure_reports(account: &Account<'_>, layout: Layout<'_>) -> Vec<String> {
     let own = account.failures_first().into_iter().filter(|check| !check.is_explained);
     let (repeating, new): (Vec<_>, Vec<_>) = own.partition(|check| check.repeats());

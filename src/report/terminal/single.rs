@@ -28,7 +28,6 @@ const SENTENCES_MAX: usize = 4;
 
 /// The runs that a report prints, besides those of the properties that the command line names.
 #[derive(Clone, Copy)]
-#[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) enum Runs<'a> {
     Violations,
     /// That of the most important violation.

@@ -15,7 +15,6 @@ mod board;
 pub(crate) mod checkpoints;
 mod claims;
 mod events;
-#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line keeps a history"))]
 mod history;
 mod interrupt;
 mod job;
