@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -42,12 +43,14 @@ def _run_file(file: Path, names: list[str], environment: dict[str, str], shows_o
     command = [sys.executable, "-B", "-m", "unittest", "discover", "-s", str(file.parent), "-p", file.name]
     # With a star, a pattern must match up to the end of the name.
     command += [word for name in names for word in ("-k", f"*{name}")]
+    started = time.monotonic()
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace")
+    seconds = time.monotonic() - started
 
     has_passed = ran.returncode == 0
     summary = ran.stderr.splitlines()[-1] if has_passed else "FAILED"
     output = ran.stdout + ran.stderr if shows_output or not has_passed else ""
-    print(f"{file.relative_to(ROOT)} ... {summary}\n{output}", end="", flush=True)
+    print(f"{file.relative_to(ROOT)} ({seconds:.0f} s) ... {summary}\n{output}", end="", flush=True)
 
     failures = re.findall(r"^(?:FAIL|ERROR): (\w+) \((\w+\.\w+)", ran.stderr, re.MULTILINE)
     return has_passed, {f"{case}.{method}" for method, case in failures}
