@@ -12,7 +12,11 @@ import json  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402
 import stat  # noqa: E402
-import types  # noqa: E402, F401
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable  # noqa: F401
+    from typing import Any  # noqa: F401
 
 
 def cache_folder():
@@ -35,8 +39,8 @@ def cache_folder():
 
 
 def read_entry(file, header):
-    # type: (str, bytes) -> types.CodeType | None
-    """The code after this header. None if the file is damaged or outdated, or another user could have written it."""
+    # type: (str, bytes) -> Any
+    """The data after this header. None if the file is damaged or outdated, or another user could have written it."""
     try:
         # `_inputs` would take a file that `open` gets by its name for a part of the model.
         with os.fdopen(os.open(file, os.O_RDONLY), "rb") as entry:
@@ -64,24 +68,34 @@ def write_entry(file, data):
         pass
 
 
-def compiled(name, source, folder):
-    # type: (str, str, str | None) -> types.CodeType
-    """The code of a module of the library.
+def cached(name, inputs, folder, make):
+    # type: (str, str, str | None, Callable[[], Any]) -> Any
+    """What `make` returns for a module of the library.
 
     Compiling them takes most of the time of a small check, so `folder` keeps the results. It has one entry for each
-    module and version of Python. An entry begins with all that its code depends on, and is replaced when that changes.
+    module and version of Python. An entry begins with all that it depends on, and is replaced when that changes.
     """
-    path = "<" + name + ">"
     if folder is None:
-        return compile(source, path, "exec")
+        return make()
 
     file = os.path.join(folder, name + "." + str(sys.implementation.cache_tag))
-    header = "\0".join([sys.version, str(sys.flags.optimize), path, source, ""]).encode()
-    code = read_entry(file, header)
-    if code is None:
-        code = compile(source, path, "exec")
-        write_entry(file, header + marshal.dumps(code))
-    return code
+    header = "\0".join([sys.version, str(sys.flags.optimize), name, inputs, ""]).encode()
+    data = read_entry(file, header)
+    if data is None:
+        data = make()
+        write_entry(file, header + marshal.dumps(data))
+    return data
+
+
+def run_client(name, source, library_hash, folder, scope):
+    # type: (str, str, str, str | None, dict[str, Any]) -> None
+    """The clients of the stores have coroutines. So the library compiles them, as it does a model."""
+    from quorate._compiled import Compiled
+    from quorate._load import run_module
+    from quorate._rewrite import compile_model
+
+    data = cached(name, library_hash, folder, lambda: compile_model(source, "<" + name + ">").as_data())
+    run_module(Compiled.from_data(data), scope)
 
 
 def main():
@@ -94,7 +108,8 @@ def main():
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
     sys.stdout = sys.stderr
-    sources = dict(json.loads(requests.readline().decode("utf-8")))
+    library = requests.readline()
+    sources = dict(json.loads(library.decode("utf-8")))
     if sys.version_info < (3, 10):  # noqa: UP036
         error = "it needs Python 3.10 or newer, and " + sys.executable + " is older; name another in QUORATE_PYTHON"
         answers.write((json.dumps({"error": error}) + "\n").encode())
@@ -102,8 +117,10 @@ def main():
         return
 
     from importlib.machinery import ModuleSpec
+    from importlib.util import source_hash
 
     cache = cache_folder()
+    library_hash = source_hash(library).hex()
 
     class Library:
         """Finds the module `quorate.a.b` under the key `a/b` or `a/b/__init__`."""
@@ -124,10 +141,9 @@ def main():
             name = module.__name__
             source = sources[self.key(name)]  # type: ignore[no-untyped-call]
             if name.startswith("quorate.stores"):
-                # The clients of the stores are coroutines, like those of a model.
-                sys.modules["quorate._load"].run_module(source, "<" + name + ">", vars(module))
+                run_client(name, source, library_hash, cache, vars(module))
             else:
-                exec(compiled(name, source, cache), vars(module))
+                exec(cached(name, source, cache, lambda: compile(source, "<" + name + ">", "exec")), vars(module))
 
     sys.meta_path.insert(0, Library())
 

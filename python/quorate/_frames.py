@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     """The path of a file of the model, and a line."""
 
 plans: list[Plan] = []
-"""One for each lowered function, in the order of compilation, which is the same in all processes."""
+"""One for each lowered function, in the order of linking, which is the same in all processes."""
 loose: dict[int, tuple[Any, Place | None]] = {}
 """What this step must await or keep, with the line that made it. `dropped` is called on whatever it loses."""
 
@@ -62,14 +62,24 @@ class Stop:
 class Plan:
     """What the lowering knows about one function."""
 
+    number: int
+    """Its place in `plans`."""
+
     def __init__(self, name: str, path: str, kind: type[Frame]) -> None:
         self.name, self.path, self.kind = name, path, kind
         self.stops: dict[int, Stop] = {}
         """By the block that resumes."""
         self.private: frozenset[str] = frozenset()
         """The variables that no other function shares."""
-        self.number = len(plans)
-        plans.append(self)
+
+
+def add_plan(plan: Plan) -> int:
+    """Gives it a name that no other plan has, and a number, which is returned."""
+    while any(other.name == plan.name for other in plans):
+        plan.name += "'"
+    plan.number = len(plans)
+    plans.append(plan)
+    return plan.number
 
 
 class Awaitable:

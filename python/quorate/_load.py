@@ -12,6 +12,7 @@ from types import ModuleType
 
 from . import _caches, _environment, _history, _order, _probes, _purity
 from ._codes import register
+from ._compiled import NEW_FRAME, Compiled
 from ._context import context, only_while_loading, refuse
 from ._counters import counters
 from ._declare import declared
@@ -49,7 +50,7 @@ _BUILTINS = {
     "set": _order.Set,
     "sorted": _order.model_sorted,
     "_quorate_for_sorting": _order.for_sorting,
-    "_quorate_frame": new_frame,
+    NEW_FRAME: new_frame,
     "_quorate_is": isinstance,
     "_quorate_iter": iter,
     "_quorate_mistakes": mistakes,
@@ -82,13 +83,13 @@ def _buffered(role: Any) -> list[str]:
     return [name for name, first in role._fields.items() if type(first) is Durable and first.is_buffered]
 
 
-def run_module(source: str, path: str, scope: dict[str, Any]) -> None:
+def run_module(compiled: Compiled, scope: dict[str, Any]) -> None:
     """Runs a module of the model, or one of the library that has coroutines."""
     scope["__builtins__"] = _BUILTINS
-    code = compile_model(source, path)
+    code = compiled.link()
     register(code, scope)
-    if path in context.files:
-        mentions.globals[path] = global_names(code)
+    if code.co_filename in context.files:
+        mentions.globals[code.co_filename] = global_names(code)
     exec(code, scope)
 
 
@@ -147,7 +148,7 @@ class Loader:
             self.texts[name] = _read(path)
         self.modules.append(vars(module))
         mentions.scopes[path] = vars(module)
-        run_module(self.texts[name], path, vars(module))
+        run_module(compile_model(self.texts[name], path), vars(module))
 
     def load(self) -> tuple[dict[str, Any], _purity.Globals]:
         """Runs the model. Returns its description, and its global values."""

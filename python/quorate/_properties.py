@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from types import FunctionType
 
+from ._compiled import asserting, returning
 from ._context import PROPERTY, context, is_typo, only_while_loading, own_places, refuse, source_line, suggestion
 from ._frames import Frame
 from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
-from ._rewrite import asserting, returning
 from ._values import SCALARS, decode, decode_field
 
 TYPE_CHECKING = False

@@ -14,11 +14,11 @@ import re
 import sys
 from types import CodeType, FunctionType, ModuleType
 
+from ._compiled import returning
 from ._context import context
 from ._history import Recorder, kinds
 from ._mentions import instructions
 from ._nodes import Local, Ref
-from ._rewrite import returning
 from ._values import classes, is_value_class
 
 TYPE_CHECKING = False

@@ -10,6 +10,7 @@ from __future__ import annotations
 import ast
 import sys
 
+from ._compiled import Compiled
 from ._context import context
 from ._mentions import Mentions, mentions
 from ._probes import probed
@@ -19,11 +20,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from types import CodeType
     from typing import Any, NoReturn
-
-asserting: set[tuple[str, int, str]] = set()
-"""File, first line and name of each function that has `assert` or `raise`."""
-returning: set[tuple[str, int, str]] = set()
-"""The same for `return` with a value."""
 
 NEWEST_PYTHON = (3, 15)
 """The last version of which `_grammar` has all syntax."""
@@ -45,28 +41,26 @@ _UNITS = {
 _LOCAL_WAITS = ("choose", "sleep", "until")
 
 
-def compile_model(source: str, path: str) -> CodeType:
+def compile_model(source: str, path: str) -> Compiled:
     tree = ast.parse(source, path)
     if sys.version_info[:2] > NEWEST_PYTHON:
         from ._grammar import refuse_unknown_syntax
 
         refuse_unknown_syntax(tree, path)
 
-    if "get_children" in source:
+    if path in context.files and "get_children" in source:
         from ._listings import may_use_order
 
         mentions.uses_order_of_children |= may_use_order(tree)
 
-    tree = _Rewriter(path).visit(probed(tree, path))
-    # With `-O`, the asserts of the properties would be removed.
-    return compile(tree, path, "exec", dont_inherit=True, optimize=0)
+    return _Rewriter(path).compile(probed(tree, path))
 
 
 def compile_twin(tree: ast.Module, path: str) -> CodeType:
     """Compiles a module without coroutines once more, after the model has loaded."""
     rewriter = _Rewriter(path)
     rewriter.mentions = Mentions()
-    return compile(rewriter.visit(tree), path, "exec", dont_inherit=True, optimize=0)
+    return rewriter.compile(tree).code
 
 
 def _inside(*nodes: Any) -> Iterator[Any]:
@@ -100,6 +94,12 @@ class _Rewriter(ast.NodeTransformer):
         self.prefix = ""
         """Of the qualified names in the current scope."""
         self.is_lowered = False
+        self.compiled = Compiled()
+
+    def compile(self, tree: ast.Module) -> Compiled:
+        # With `-O`, the asserts of the properties would be removed.
+        self.compiled.code = compile(self.visit(tree), self.path, "exec", dont_inherit=True, optimize=0)
+        return self.compiled
 
     def visit_Set(self, node: Any) -> Any:
         return _call("_quorate_ordered", self.generic_visit(node))
@@ -281,21 +281,21 @@ class _Rewriter(ast.NodeTransformer):
         place = self.path, min(it.lineno for it in (node, *node.decorator_list)), node.name
         for inner in _inside(*node.body):
             if isinstance(inner, ast.Assert | ast.Raise):
-                asserting.add(place)
+                self.compiled.asserting.add(place)
             elif isinstance(inner, ast.Return) and inner.value:
-                returning.add(place)
+                self.compiled.returning.add(place)
         # Other generators stay real ones, which a task cannot keep across an `await`.
         decorators = list(map(_name, node.decorator_list))
         is_lowered = isinstance(node, ast.AsyncFunctionDef) or "contextmanager" in decorators
         is_lowered &= isinstance(node, ast.AsyncFunctionDef) or any(type(it) is ast.Yield for it in _inside(*node.body))
         if isinstance(node, ast.AsyncFunctionDef):
-            mentions.coroutines.add(node.name)
+            self.compiled.coroutines.add(node.name)
         self._visit_scope(node, f"{node.name}.<locals>.", is_lowered)
         if not is_lowered:
             return node
         from ._lower import lower
 
-        return lower(node, self.prefix + node.name, self.path)
+        return lower(node, self.prefix + node.name, self.path, self.compiled.plans)
 
     visit_AsyncFunctionDef = visit_FunctionDef  # noqa: N815
 

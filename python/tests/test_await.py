@@ -53,7 +53,7 @@ class Program:
                 return exec(source, self.scope)
         for plan in _frames.plans:
             plan.name = ""
-        _load.run_module(source, "program.py", self.scope)
+        _load.run_module(compile_model(source, "program.py"), self.scope)
         _values.note_constants([{"__name__": "", "MISSING": self.scope.get("MISSING")}])
 
     def resume(self, coroutine, value, error):

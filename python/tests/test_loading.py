@@ -3,11 +3,12 @@
 import json
 import signal
 import subprocess
+import sys
 import urllib.error
 import urllib.parse
 import urllib.request
 
-from support import Case, long
+from support import PYTHON, Case, long
 
 BOX = """
 class Box(Node):
@@ -55,6 +56,42 @@ class Loading(Case):
 
         self.env["QUORATE_PYTHON_CACHE"] = str(self.folder / "model.py" / "no-folder")
         self.quorate("check model.py", 1, "small is violated")
+
+    def test_models_with_other_coroutines_share_the_clients_of_the_stores(self):
+        """The plans of a model come before those of the clients, and may take their names."""
+        seats = self.copy("examples/seats.py").read_text()
+        self.write("other.py", seats + "class Sql:\n    async def get(self): ...\n    async def update(self): ...\n")
+        cache = self.folder / "cache"
+
+        def check(file, folder):
+            self.env["QUORATE_PYTHON_CACHE"] = str(folder)
+            report = self.report(f"check {file} --threads 1", 1)
+            entries = {entry.name: entry.stat().st_ino for entry in cache.glob("quorate.stores.*")}
+            return report["properties"], entries
+
+        first, written = check("seats.py", cache)
+        self.assertGreater(len(written), 10)
+        self.assertEqual(check("seats.py", cache), (first, written))
+        self.assertEqual(check("other.py", cache), check("other.py", "/dev/null"))
+        self.assertEqual(check("other.py", cache)[1], written)
+
+    def test_a_client_of_a_store_is_compiled_again_if_the_compiler_has_changed(self):
+        package = PYTHON / "quorate"
+        library = {str(it.relative_to(package).with_suffix("")): it.read_text() for it in package.rglob("*.py")}
+        model = self.copy("examples/seats.py")
+        request = {"op": "describe", "version": 1, "params": {}, "deviations": [], "files": {}}
+
+        def describe():
+            return subprocess.check_output(
+                [sys.executable, "-B", "-c", library["_boot"], model],
+                input=f"{json.dumps(library)}\n{json.dumps(request)}\n",
+                env={**self.env, "QUORATE_PYTHON_CACHE": str(self.folder / "cache")},
+                text=True,
+            )
+
+        self.assertIn("not-oversold", describe())
+        library["_lower/__init__"] += "\ndef _kind(function, _):\n    assert function.name == 'run', 'a client'\n"
+        self.assertIn("AssertionError: a client", describe())
 
     def cache_in_home(self):
         """Lets checks use the default folder, and returns it."""

@@ -25,6 +25,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_clock",
     "_codes",
     "_columns",
+    "_compiled",
     "_context",
     "_counters",
     "_declare",

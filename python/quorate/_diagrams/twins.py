@@ -213,7 +213,7 @@ class _Twin(ast.NodeTransformer):
     visit_ClassDef = visit_Lambda = _visit_scope  # noqa: N815
 
     def visit_FunctionDef(self, node: Any) -> Any:
-        """Compiling a coroutine again would give it another number."""
+        """A twin is not linked, so its coroutines would have no plans."""
         is_manager = any(ast.unparse(it).endswith("contextmanager") for it in node.decorator_list)
         if is_manager or isinstance(node, ast.AsyncFunctionDef):
             return _filled(f"{node.name} = FOLDS.give_up()", node)

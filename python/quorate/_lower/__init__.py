@@ -28,7 +28,8 @@ from __future__ import annotations
 
 import ast
 
-from .._frames import AsyncGenerator, Frame, Generator, Plan, plans
+from .._compiled import NEW_FRAME, placeholder
+from .._frames import AsyncGenerator, Frame, Generator, Plan
 from .liveness import bound_names, captured_names, live_variables
 from .statements import Statements
 from .syntax import BLOCK, ERROR, VALUE, inside, template
@@ -51,19 +52,20 @@ def _():
             except BaseException as _quorate_raised:
                 {BLOCK}, {ERROR} = HANDLERS[{BLOCK}], _quorate_raised
                 if {BLOCK} is None: raise
-    return _quorate_frame(PLAN, _quorate_step)
+    return {NEW_FRAME}(PLAN, _quorate_step)
 """
 
 
-def lower(function: Any, qualified_name: str, path: str) -> ast.FunctionDef:
-    """The plain function that stands for an `async def` or a generator. Its inner functions are lowered already."""
+def lower(function: Any, qualified_name: str, path: str, plans: list[Plan]) -> ast.FunctionDef:
+    """The plain function that stands for an `async def` or a generator. Its inner functions are lowered already.
+
+    Its plan is added to `plans`, which are those of its module.
+    """
     nodes = list(inside(*function.body))
     arguments = [it.arg for it in ast.walk(function.args) if isinstance(it, ast.arg)]
     for node in nodes:
         if isinstance(node, ast.Call) and getattr(node.func, "id", "") == "super" and not node.args and arguments:
             node.args = template("__class__, SELF", node, SELF=arguments[0])[0].value.elts
-    while any(plan.name == qualified_name for plan in plans):
-        qualified_name += "'"
     plan = Plan(qualified_name, path, _kind(function, nodes))
 
     graph = Statements(function, plan, [it for it in nodes if isinstance(it, ast.Await)])
@@ -91,8 +93,10 @@ def lower(function: Any, qualified_name: str, path: str) -> ast.FunctionDef:
         DECLARATIONS=declarations,
         BLOCKS=cases,
         HANDLERS=handlers,
-        PLAN=plan.number,
+        PLAN=placeholder(len(plans)),
     )
+    plans.append(plan)
+
     for field in ("name", "args", "decorator_list", "type_params"):
         setattr(result, field, getattr(function, field, []))
     result.end_lineno = function.end_lineno

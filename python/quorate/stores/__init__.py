@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name):
-        """Each start compiles what it imports, so ZooKeeper waits for its first use."""
+        """Each start runs what it imports, so ZooKeeper waits for its first use."""
         if name not in __all__:
             if _context.context.phase in (_context.HANDLER, _context.PROPERTY) and not name.startswith("_"):
                 raise _context.Lacking(f"`stores` lacks `{name}`{_context.suggestion(name, __all__)}")
