@@ -1,6 +1,7 @@
 """The result of compiling a module of a model, or a client of a store.
 
-It depends only on the source, and not on the modules before it. So the cache can keep the clients for every model.
+The result is the same whichever modules were loaded earlier, so all models share one cached copy of each client.
+`link` then adds what does depend on those modules: the numbers and the names of the plans.
 """
 
 from __future__ import annotations
@@ -23,7 +24,10 @@ returning: set[Place] = set()
 """The same for `return` with a value."""
 
 NEW_FRAME = "_quorate_frame"
-"""The built-in name of `new_frame`. The function that calls it has no constants of the source but its docstring."""
+"""The built-in name of `new_frame`.
+
+Only generated functions call it. They contain no tuple of the model, so `link` cannot mistake one for a placeholder.
+"""
 
 _KINDS = (Frame, Generator, AsyncGenerator)
 
