@@ -59,19 +59,34 @@ class Loading(Case):
 
     def test_models_with_other_coroutines_share_the_clients_of_the_stores(self):
         """The plans of a model come before those of the clients, and may take their names."""
-        seats = self.copy("examples/seats.py").read_text()
+        seats = self.model("""
+            from quorate import stores
+            class Api(Node):
+                sold = 0
+                async def run(self):
+                    # A task waits inside a coroutine of the client, which needs its own plan.
+                    async with db.transaction() as tx:
+                        show = await tx.get("show", 1)
+                        await tx.update("show", 1, seats=show["seats"] - 1)
+                    self.sold = show["seats"]
+            db, apis = stores.Sql.one(rows={("show", 1): {"seats": 1}}), Api.many(2)
+            @always
+            def not_oversold(): return sum(api.sold for api in apis) <= 1
+        """).read_text()
         self.write("other.py", seats + "class Sql:\n    async def get(self): ...\n    async def update(self): ...\n")
         cache = self.folder / "cache"
 
         def check(file, folder):
             self.env["QUORATE_PYTHON_CACHE"] = str(folder)
             report = self.report(f"check {file} --threads 1", 1)
+            violated = [it["name"] for it in report["properties"] if it["verdict"] == "violated"]
+            self.assertEqual(violated, ["not-oversold"])
             entries = {entry.name: entry.stat().st_ino for entry in cache.glob("quorate.stores.*")}
             return report["properties"], entries
 
-        first, written = check("seats.py", cache)
+        first, written = check("model.py", cache)
         self.assertGreater(len(written), 10)
-        self.assertEqual(check("seats.py", cache), (first, written))
+        self.assertEqual(check("model.py", cache), (first, written))
         self.assertEqual(check("other.py", cache), check("other.py", "/dev/null"))
         self.assertEqual(check("other.py", cache)[1], written)
 
