@@ -5,7 +5,7 @@ import subprocess
 import unittest
 from random import Random
 
-from effort import FIRST_SEED, case_count
+from effort import case_count, seeds
 from laws import defaults
 from support import Case
 
@@ -19,8 +19,14 @@ class Law(Case):
         return {it["name"]: it["verdict"] for it in json.loads(printed)["checks"][0]["properties"]}
 
     def assert_law(self, draw, quick_count):
-        for seed in range(FIRST_SEED, FIRST_SEED + case_count(quick_count, 10 * quick_count)):
+        checked = []
+        for seed in seeds(case_count(quick_count, 10 * quick_count)):
             drawn = draw(Random(seed), seed % 2 == 1)
+            # Some generators have only a dozen models, and the same checks would give the same verdicts again.
+            if drawn in checked:
+                continue
+            checked.append(drawn)
+
             self.write("model.py", drawn.text)
             usual = self.decided(drawn.options)
 
