@@ -1,5 +1,6 @@
 """The files that each release wrote for a model still open. Never change them."""
 
+import re
 import shutil
 import sys
 
@@ -125,6 +126,47 @@ class Released(Case):
     @long
     def test_a_model_with_zookeeper_from_release_0_9(self) -> None:
         self.assert_opens("0.9/zookeeper")
+
+    def assert_store_opens(self, store: str, check_with_checkpoint: str) -> None:
+        """Each check of the spec has a trace and a code with its name."""
+        self.copy_release(f"0.10/{store}")
+        checks = re.findall(r'^name = "(.+)"', (self.folder / "spec.toml").read_text(), re.MULTILINE)
+        runs = [f"{check}.{ending}" for check in checks for ending in ("json", "q1")]
+        replayed = self.quorate(f"replay {' '.join(runs)} --load model.py", 0)
+        self.assertEqual(replayed.count("confirmed"), len(runs), replayed)
+
+        self.require_checkpoint()
+        resume = f"check spec.toml --name {check_with_checkpoint} --resume saved"
+        # A search from the start would end after one step.
+        self.quorate(f"{resume} --max-depth 1", 3, "no violation in the first 3 steps")
+        self.quorate(resume, 1, "as-it-seems is violated")
+
+    def test_redis_from_release_0_10(self) -> None:
+        self.assert_store_opens("redis", "late")
+
+    def test_sql_from_release_0_10(self) -> None:
+        self.assert_store_opens("sql", "late")
+
+    def test_etcd_from_release_0_10(self) -> None:
+        self.assert_store_opens("etcd", "late")
+
+    def test_zookeeper_from_release_0_10(self) -> None:
+        self.assert_store_opens("zookeeper", "answer")
+
+    def test_a_queue_from_release_0_10(self) -> None:
+        self.assert_store_opens("queue", "repeat")
+
+    def test_a_bucket_from_release_0_10(self) -> None:
+        self.assert_store_opens("bucket", "late")
+
+    def test_a_share_from_release_0_10(self) -> None:
+        self.copy_release("0.10/redis")
+        self.quorate("replay share.json --load model.py", 0, "confirmed")
+
+        # A build with the share's own version merges it only if it is the executable that wrote it.
+        share = (self.folder / "share.json").read_text()
+        self.write("share.json", share.replace('"quorate": "0.10.0"', '"quorate": "0.10.0+released"', 1))
+        self.quorate("report merge share.json --load model.py", 1, "is violated after 7 steps")
 
     def test_the_locks_of_release_0_5_pass(self):
         self.copy_release("0.5/locked")

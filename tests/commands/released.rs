@@ -74,6 +74,12 @@ fn the_reports_of_shares_of_0_9_are_merged_with_a_note_about_their_code() {
     }
 }
 
+/// A build with the version of a share merges it only if it is the executable that wrote it.
+fn mark_as_released(share: &Path) {
+    let text = fs::read_to_string(share).unwrap();
+    fs::write(share, text.replacen(r#""quorate": "0.10.0""#, r#""quorate": "0.10.0+released""#, 1)).unwrap();
+}
+
 #[test]
 fn a_file_of_every_kind_from_every_release_opens() {
     let commands = [
@@ -87,9 +93,14 @@ fn a_file_of_every_kind_from_every_release_opens() {
         ("trace check log.ndjson --protocol counter --mapping mapping.toml", "accepted"),
     ];
     // The first release had neither shares nor logs.
-    let later = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"].map(|release| (release, commands.len()));
-    for (release, command_count) in [("0.1-preview", 5)].into_iter().chain(later) {
+    let later = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10"];
+    for (release, command_count) in [("0.1-preview", 5)].into_iter().chain(later.map(|it| (it, commands.len()))) {
         let folder = copy_of(release);
+        if release == "0.10" {
+            mark_as_released(&folder.path().join("share.json"));
+            mark_as_released(&folder.path().join("walks.json"));
+        }
+
         for (command, expected) in &commands[..command_count] {
             let scratch = tempfile::tempdir().unwrap();
             let words =

@@ -20,6 +20,34 @@ fn the_crate_of_new_meets_its_spec() {
 }
 
 #[test]
+fn the_crate_of_new_from_0_10_meets_its_spec() {
+    home_with_crate("0.10/my-design").run("cd mine && quorate check", 0, "as expected");
+}
+
+#[test]
+fn a_short_fork_from_0_10_meets_its_spec_and_replays_its_run() {
+    let home = home_with_crate("0.10/fork");
+
+    home.run("cd mine && quorate check", 0, "as expected");
+    let replayed = home.run("cd mine && quorate replay trace.json code.q1", 0, "");
+    assert_eq!(replayed.matches("confirmed").count(), 2, "{replayed}");
+}
+
+#[test]
+fn the_runs_and_the_checkpoint_of_stores_in_a_role_open() {
+    let home = Home::new();
+    released::copy("0.10/stores", &home.path(""));
+
+    let replayed = home.run("quorate replay *.json *.q1 --load locks.rs", 0, "");
+    assert_eq!(replayed.matches("confirmed").count(), 8, "{replayed}");
+
+    // A search from the start would end after one step.
+    let resume = "quorate check spec.toml --name etcd-answer --resume saved";
+    home.run(&format!("{resume} --max-depth 1"), 3, "no violation in the first 4 steps");
+    home.run(resume, 0, "1 as expected");
+}
+
+#[test]
 fn a_short_fork_meets_its_spec_and_equals_its_original() {
     let home = home_with_crate("0.9/fork");
 

@@ -3,7 +3,8 @@
 use quorate::__private::testing::Loader;
 use quorate::cluster::Entry;
 use quorate::external::register_stores;
-use quorate_core::trace::{Replay, Trace, replay, retake};
+use quorate_core::trace::{Replay, Trace, confirm, replay, retake};
+use quorate_models::CATALOGUE;
 use quorate_test_support::released;
 
 use crate::binary::Empty;
@@ -36,5 +37,34 @@ fn a_spec_a_trace_and_a_checkpoint_of_raft_open() {
     for command in [&resume[..], &["check", "spec.toml"], &["replay", "trace.json"]] {
         let (code, out, err) = folder.run(command);
         assert_eq!(code, Some(0), "{out}{err}");
+    }
+}
+
+#[test]
+fn the_code_of_each_protocol_of_0_10_is_confirmed() {
+    let codes = std::fs::read_to_string(released::folder().join("library/0.10/codes.txt")).unwrap();
+    assert_eq!(codes.lines().count(), 85);
+
+    let errors = Vec::from_iter(codes.lines().filter_map(|line| {
+        let (protocol, code) = line.split_once(' ').unwrap();
+        confirm(CATALOGUE, code).err().map(|error| format!("{protocol}: {error}"))
+    }));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+#[test]
+fn the_report_and_the_checkpoints_of_locks_of_0_10_open() {
+    let folder = Empty::new("released-locks");
+    released::copy("library/0.10/locks", &folder.0);
+
+    // A search from the start would end after one step.
+    for (command, expected_code, expected, count) in [
+        ("replay report.json", 0, "confirmed", 3),
+        ("check spec.toml --resume saved --max-depth 1", 3, "no violation in the first 4 steps", 3),
+        ("check spec.toml --resume saved", 0, "3 as expected", 1),
+    ] {
+        let (code, out, err) = folder.run(&Vec::from_iter(command.split(' ')));
+        let found = Vec::from_iter(out.split_whitespace()).join(" ").matches(expected).count();
+        assert_eq!((code, found), (Some(expected_code), count), "{command}\n{out}{err}");
     }
 }
