@@ -1,30 +1,19 @@
-//! The source files of the protocols, inside the binary. `fork` copies them, and the explorer shows their handlers.
+//! The source files of the protocols, for the explorer to show their handlers.
 
-use include_dir::Dir;
+use quorate_models::FAMILIES;
 
-#[rustfmt::skip]
-pub(crate) static FAMILIES: &[(&str, Dir<'_>)] = &[
-    #[cfg(feature = "byzantine")] ("byzantine", include_dir::include_dir!("$CARGO_MANIFEST_DIR/byzantine")),
-    #[cfg(feature = "chain")] ("chain", include_dir::include_dir!("$CARGO_MANIFEST_DIR/chain")),
-    #[cfg(feature = "commit")] ("commit", include_dir::include_dir!("$CARGO_MANIFEST_DIR/commit")),
-    #[cfg(feature = "consensus")] ("consensus", include_dir::include_dir!("$CARGO_MANIFEST_DIR/consensus")),
-    #[cfg(feature = "gallery")] ("gallery", include_dir::include_dir!("$CARGO_MANIFEST_DIR/gallery")),
-    #[cfg(feature = "gossip")] ("gossip", include_dir::include_dir!("$CARGO_MANIFEST_DIR/gossip")),
-    #[cfg(feature = "locks")] ("locks", include_dir::include_dir!("$CARGO_MANIFEST_DIR/locks")),
-    #[cfg(feature = "replication")] ("replication", include_dir::include_dir!("$CARGO_MANIFEST_DIR/replication")),
-    #[cfg(feature = "services")] ("services", include_dir::include_dir!("$CARGO_MANIFEST_DIR/services")),
-];
+/// The files of the family with this crate, each with its path from the folder of the library. `None` for another crate.
+pub(crate) fn files_of(crate_name: &str) -> Option<Vec<(String, &'static str)>> {
+    let family = FAMILIES.iter().find(|family| family.crate_name == crate_name)?;
 
-/// Each file, with its path from the folder of the library.
-pub(crate) fn files() -> Vec<(String, &'static str)> {
     let mut files = Vec::new();
-    let mut open: Vec<_> = FAMILIES.iter().map(|(family, folder)| (family, folder)).collect();
-    while let Some((family, folder)) = open.pop() {
-        open.extend(folder.dirs().map(|inner| (family, inner)));
-        let with_path = |file: &'static include_dir::File<'_>| {
-            Some((format!("{family}/{}", file.path().to_str()?), file.contents_utf8()?))
-        };
-        files.extend(folder.files().filter_map(with_path));
+    let mut open = vec![family.sources];
+    while let Some(folder) = open.pop() {
+        open.extend(folder.dirs());
+        let sources = folder.files().filter(|file| file.path().extension().is_some_and(|it| it == "rs"));
+        files.extend(
+            sources.filter_map(|it| Some((format!("{}/{}", family.name, it.path().to_str()?), it.contents_utf8()?))),
+        );
     }
-    files
+    Some(files)
 }

@@ -11,7 +11,7 @@
 
 pub mod decision;
 pub mod ledger;
-pub(crate) mod properties;
+pub mod properties;
 pub mod quorum;
 pub mod three_phase;
 pub mod two_phase;

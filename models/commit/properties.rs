@@ -12,7 +12,7 @@ use super::decision::Outcome;
 use super::ledger::{Ledger, Offence};
 
 /// A protocol whose nodes write outcomes into their logs.
-pub(crate) trait Deciding: Protocol {
+pub trait Deciding: Protocol {
     /// The outcome in a log.
     fn outcome(log: &<Self::Actor as Actor>::Storage) -> Option<Outcome>;
 
@@ -39,7 +39,7 @@ pub(super) fn offence<P: Judged>(
 }
 
 /// AC1. All nodes that decide reach the same outcome, including those that crash later.
-pub(crate) fn agreement<P: Deciding>() -> Property<P> {
+pub fn agreement<P: Deciding>() -> Property<P> {
     Property::always("agreement", "No two logs contain different outcomes, whether their nodes are up or down")
         .by_nodes(
             |_: &P, node| P::logged(node),

@@ -5,10 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use include_dir::Dir;
-use quorate_models::CATALOGUE;
-
-use crate::sources::FAMILIES;
+use quorate::cluster::Entry;
+use quorate_models::{FAMILIES, Family};
 
 /// A family, and a module of it.
 type Module = (&'static str, &'static str);
@@ -23,10 +21,7 @@ pub(super) struct Copied {
 
 impl Copied {
     pub(super) fn for_protocol(name: &str) -> Option<Self> {
-        // The catalogue has one line for each entry.
-        let lines =
-            include_str!("../lib.rs").lines().filter_map(|line| line.split_once("entry::<")?.1.strip_suffix(">(),"));
-        let (protocol, _) = lines.zip(CATALOGUE).find(|(_, entry)| entry.card().name == name)?;
+        let (protocol, _) = FAMILIES.iter().flat_map(typed_entries).find(|(_, entry)| entry.card().name == name)?;
         let (family, item) = protocol.split_once("::")?;
         let own = module_of(family, item.split("::").next()?)?;
         let mut modules = BTreeSet::from([own]);
@@ -55,7 +50,7 @@ impl Copied {
             "//! `{name}`, copied from the protocol library of quorate.\n\n\
              #![allow(dead_code, reason = \"parts of the helpers are for other protocols\")]\n\n"
         );
-        for (family, _) in FAMILIES.iter().filter(|(family, _)| self.modules.iter().any(|(of, _)| of == family)) {
+        for family in BTreeSet::from_iter(self.modules.iter().map(|(family, _)| *family)) {
             root += &format!("pub mod {family};\n");
             let kept = declarations(family).filter(|(module, _)| self.modules.contains(&(family, module)));
             copied.insert(format!("{family}/mod.rs"), kept.map(|(_, line)| format!("{line};\n")).collect());
@@ -70,20 +65,32 @@ impl Copied {
         copied.insert("lib.rs".to_owned(), root);
         for &module in &self.modules {
             copied.extend(
-                files(module).into_iter().map(|(path, text)| (format!("{}/{path}", module.0), without_gallery(text))),
+                files(module).into_iter().map(|(path, text)| (format!("{}/{path}", module.0), text.to_owned())),
             );
         }
         copied
     }
 }
 
-fn family_dir(family: &str) -> Option<&'static (&'static str, Dir<'static>)> {
-    FAMILIES.iter().find(|(name, _)| *name == family)
+fn family_named(name: &str) -> Option<&'static Family> {
+    FAMILIES.iter().find(|family| family.name == name)
+}
+
+/// A file at the top of a family's folder.
+fn text_of(family: &Family, file: &str) -> &'static str {
+    family.sources.get_file(file).and_then(|file| file.contents_utf8()).unwrap_or_default()
+}
+
+/// The entries of a family, each with the path of its type. The list in `lib.rs` has one line for each.
+fn typed_entries(family: &Family) -> impl Iterator<Item = (&'static str, &'static dyn Entry)> {
+    let lines = text_of(family, "lib.rs").lines();
+    let types = lines.filter_map(|line| line.split_once("entry::<")?.1.strip_suffix(">(),"));
+    types.zip(family.protocols.iter().copied())
 }
 
 /// The files of a module, by their paths in the family.
 fn files((family, module): Module) -> Vec<(&'static str, &'static str)> {
-    let Some((_, dir)) = family_dir(family) else { return Vec::new() };
+    let Some(Family { sources: dir, .. }) = family_named(family) else { return Vec::new() };
     let mut files = Vec::from_iter(dir.get_file(format!("{module}.rs")));
     let mut open = Vec::from_iter(dir.get_dir(module));
     while let Some(dir) = open.pop() {
@@ -95,7 +102,7 @@ fn files((family, module): Module) -> Vec<(&'static str, &'static str)> {
 
 /// The lines of a family's `mod.rs` that declare a module or export from it, each with that module.
 fn declarations(family: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let text = family_dir(family).and_then(|(_, dir)| dir.get_file("mod.rs")?.contents_utf8()).unwrap_or_default();
+    let text = family_named(family).map(|family| text_of(family, "mod.rs")).unwrap_or_default();
     text.lines().filter(|line| !line.starts_with("//")).filter_map(|line| {
         let line = line.strip_suffix(';')?;
         let (_, path) = line.split_once("mod ").or_else(|| line.split_once(" use "))?;
@@ -105,8 +112,8 @@ fn declarations(family: &str) -> impl Iterator<Item = (&'static str, &'static st
 
 /// The module that is `item`, or from which the family exports it.
 fn module_of(family: &str, item: &str) -> Option<Module> {
-    let (family, _) = family_dir(family)?;
-    declarations(family).find(|(_, line)| words(line).any(|word| word == item)).map(|(module, _)| (*family, module))
+    let family = family_named(family)?.name;
+    declarations(family).find(|(_, line)| words(line).any(|word| word == item)).map(|(module, _)| (family, module))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -141,15 +148,10 @@ fn imports(module: Module) -> Vec<Module> {
     for (path, text) in files(module) {
         let code = code(text);
         let depth = path.split('/').count() - usize::from(path.ends_with("/mod.rs"));
-        let to_families = FAMILIES.iter().map(|(family, _)| (*family, format!("crate::{family}::")));
+        let to_families = FAMILIES.iter().map(|family| (family.name, format!("crate::{}::", family.name)));
         for (family, prefix) in to_families.chain([(module.0, "super::".repeat(depth))]) {
             found.extend(after(&code, &prefix).into_iter().filter_map(|item| module_of(family, item)));
         }
     }
     found
-}
-
-/// The new crate has no feature `gallery`.
-fn without_gallery(text: &str) -> String {
-    text.lines().filter(|line| *line != r#"#[cfg(feature = "gallery")]"#).map(|line| format!("{line}\n")).collect()
 }

@@ -5,7 +5,7 @@ use quorate::model::{Node, Property, Protocol};
 use quorate::system::Evidence;
 
 /// At most one client believes that it has the lock. `believes` says whether a node is such a client.
-pub(crate) fn mutual_exclusion<P: Protocol>(believes: fn(&Node<'_, P::Actor>) -> bool) -> Property<P> {
+pub fn mutual_exclusion<P: Protocol>(believes: fn(&Node<'_, P::Actor>) -> bool) -> Property<P> {
     Property::always("mutual-exclusion", "At most one client believes that it has the lock").by_nodes(
         move |_, node| believes(node),
         |_, believes: &[bool]| two_believers((0..believes.len()).filter(|ix| believes[*ix]).map(Id::from)),

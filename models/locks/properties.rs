@@ -33,7 +33,7 @@ pub enum Stance {
 pub(crate) type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 
 /// A lock.
-pub(crate) trait Lock: Protocol<Actor: ProtocolActor, History: History> {
+pub trait Lock: Protocol<Actor: ProtocolActor, History: History> {
     /// A client's relation to the lock; `None` for other members.
     fn stance(state: &StateOf<Self>) -> Option<Stance>;
 
@@ -72,7 +72,7 @@ pub(super) fn by_stances<P: Lock>(
 }
 
 /// At most one client believes that it has the lock.
-pub(crate) fn mutual_exclusion<P: Lock>() -> Property<P> {
+pub fn mutual_exclusion<P: Lock>() -> Property<P> {
     super::exclusion::mutual_exclusion(believes::<P>)
 }
 
@@ -145,7 +145,7 @@ pub(super) fn linearizable<P: Protocol>(of: fn(&P::History) -> Option<&Answers>)
 ///
 /// The first client stands for all: they differ only in their ids, and no lock here depends on those. The property
 /// relies on weak fairness: a step that stays possible is taken. A client that gives up no longer waits.
-pub(crate) fn lockout_free<P: Protocol<Actor: ProtocolActor>>(asks: fn(&Node<'_, P::Actor>) -> bool) -> Property<P> {
+pub fn lockout_free<P: Protocol<Actor: ProtocolActor>>(asks: fn(&Node<'_, P::Actor>) -> bool) -> Property<P> {
     let about = "Whenever the first client, which stands for all, waits for the lock, it gets it or gives up";
     Property::leads_to("lockout-free", about).by_nodes(
         move |_, node| usize::from(node.id) == 0 && asks(node),
@@ -165,7 +165,7 @@ pub(crate) fn lockout_free<P: Protocol<Actor: ProtocolActor>>(asks: fn(&Node<'_,
 /// each time. It does not cover a holder that never finishes: `no-waiter` does.
 ///
 /// It is weak if clients can give up: they then stop waiting, even for a lock that is blocked forever.
-pub(crate) fn deadlock_free<P: Protocol<Actor: ProtocolActor>>(
+pub fn deadlock_free<P: Protocol<Actor: ProtocolActor>>(
     asks: fn(&Node<'_, P::Actor>) -> bool,
     has: fn(&Node<'_, P::Actor>) -> bool,
 ) -> Property<P> {
@@ -200,7 +200,7 @@ pub(super) fn contention<P: Lock>() -> Property<P> {
 }
 
 /// The lock passes from one client to another.
-pub(crate) fn handover<P: Lock>() -> Property<P> {
+pub fn handover<P: Lock>() -> Property<P> {
     Property::sometimes("handover", "A client has the lock after another released it").by_nodes(
         |lock: &P, node| (node.state.is_some_and(|state| lock.has_released(state)), believes::<P>(node)),
         |_, clients: &[(bool, bool)]| {
@@ -212,7 +212,7 @@ pub(crate) fn handover<P: Lock>() -> Property<P> {
 }
 
 /// All clients finish.
-pub(crate) fn all_done<P: Lock>() -> Property<P> {
+pub fn all_done<P: Lock>() -> Property<P> {
     by_stances(
         Property::sometimes("all-done", "Every client has released the lock in its last round"),
         &[Stance::Done],

@@ -1,4 +1,4 @@
-"""The states in the requests and answers of batches. `core/src/dynamic/batches/columns.rs` has their form."""
+"""The states in the requests and answers of batches. `core/cluster/src/dynamic/batches/columns.rs` has their form."""
 
 from __future__ import annotations
 

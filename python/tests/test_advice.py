@@ -69,7 +69,7 @@ SELDOM = """
     def above_ground():
         assert climber.height >= 0
 """
-KINDS_OF_CAVEAT = PYTHON.parent / "core/src/system/caveats/kind.rs"
+KINDS_OF_CAVEAT = PYTHON.parent / "core/system/src/system/caveats/kind.rs"
 LIMIT = "--max-states 15000"
 TIMED = '{mode="timed",tick_ms=%d,delay=1}'
 

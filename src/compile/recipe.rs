@@ -176,7 +176,7 @@ mod tests {
             (edit("Cargo.toml", "[dependencies]", "[dependencies"), "not valid"),
             (edit("Cargo.toml", "models/stores", "models"), "`quorate-stores`"),
             (edit("Cargo.toml", "lto = ", "panic = 'abort'\nlto = "), "`profile.release.panic`"),
-            (edit("Cargo.toml", "rayon-core = ", "'demo@0.1.0' = "), "`profile.release.package.demo@0.1.0`"),
+            (edit("Cargo.toml", "quorate-trace.", "'demo@0.1.0'."), "`profile.release.package.demo@0.1.0`"),
             (edit("Cargo.lock", "stateright\"\nversion = \"0.31.", "stateright\"\nversion = \"0.31.9"), "0.31.9"),
             (edit("build.rs", "", "fn main() {}"), "build.rs"),
             (edit(".cargo/config.toml", "", "[build]\nrustflags = ['--cfg', 'fast']\n"), "`build.rustflags`"),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use toml_edit::{DocumentMut, Item};
 
 use super::package::MANIFEST;
+use crate::project::packages::is_own_package;
 
 /// The root of the workspace around an absolute folder, and then the folders of its members that lie outside of that.
 /// Empty if there is none.
@@ -31,17 +32,13 @@ fn root_named_in(folder: &Path) -> Option<(PathBuf, DocumentMut)> {
 
 /// Whether a folder has the sources of quorate or of its library.
 pub(crate) fn is_own_source(folder: &Path) -> bool {
-    package_name_in(folder).is_some_and(|name| OWN_PACKAGES.contains(&name.as_str()))
+    package_name_in(folder).is_some_and(|name| is_own_package(&name))
 }
 
 /// The name of the package whose manifest is in a folder.
 pub(super) fn package_name_in(folder: &Path) -> Option<String> {
     Some(manifest_in(folder)?.get("package")?.get("name")?.as_str()?.to_owned())
 }
-
-/// The packages that quorate itself consists of.
-const OWN_PACKAGES: [&str; 6] =
-    ["quorate", "quorate-core", "quorate-macros", "quorate-models", "quorate-stores", "quorate-tokio"];
 
 fn manifest_in(folder: &Path) -> Option<DocumentMut> {
     std::fs::read_to_string(folder.join(MANIFEST)).ok()?.parse().ok()

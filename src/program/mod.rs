@@ -59,15 +59,15 @@ pub struct Program {
 }
 
 /// Lists files, each with its path from the folder of its crate. Most commands do not need them.
-type Files = fn() -> Vec<(String, &'static str)>;
+/// The files of the crate with this name, each with its path and its text. `None` if the program does not have them.
+type FilesOfCrate = fn(&str) -> Option<Vec<(String, &'static str)>>;
 
-/// The source files of a crate, inside the program.
+/// The source files of some crates, inside the program.
 #[derive(Clone, Debug)]
 pub(crate) struct Sources {
-    pub(crate) krate: &'static str,
-    /// The folder of the crate in its repository.
+    /// The folder in their repository from which the paths start.
     pub(crate) folder: &'static str,
-    pub(crate) files: Files,
+    pub(crate) files_of: FilesOfCrate,
 }
 
 /// A built-in spec whose protocol is not in this build.
@@ -121,12 +121,12 @@ impl Program {
         Self { first_incidents, ..self }
     }
 
-    /// The source files of the crate with the protocols, from which the explorer shows handlers. Without them it looks
+    /// The source files of the crates with the protocols, from which the explorer shows handlers. Without them it looks
     /// for the crate on the disk.
     #[doc(hidden)]
     #[must_use]
-    pub fn sources(self, krate: &'static str, folder: &'static str, files: Files) -> Self {
-        Self { sources: Some(Sources { krate, folder, files }), ..self }
+    pub fn sources(self, folder: &'static str, files_of: FilesOfCrate) -> Self {
+        Self { sources: Some(Sources { folder, files_of }), ..self }
     }
 
     /// The bugs with which the explorer's start page opens, after those of the questions.

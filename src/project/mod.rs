@@ -11,6 +11,7 @@ pub(crate) mod index;
 mod left_out;
 pub(crate) mod models;
 mod options;
+pub(crate) mod packages;
 pub(crate) mod profile;
 mod properties;
 pub(crate) mod recipes;

@@ -8,9 +8,14 @@ use std::path::{Path, PathBuf};
 use quorate_test_support::root;
 use syn::{Attribute, Item, ItemMod, UseTree, Visibility};
 
-/// The modules that the root re-exports, and the files that define them. The others are in `src/exports/mod.rs`.
-const REEXPORTED: [(&str, &str); 3] =
-    [("dynamic", "src/exports/dynamic.rs"), ("model", "src/exports/model.rs"), ("machine", "core/src/machine/mod.rs")];
+/// The modules that the root re-exports, and the files that define them. The others are inline modules of [`FACADES`].
+const REEXPORTED: [(&str, &str); 4] = [
+    ("dynamic", "protocol/src/dynamic.rs"),
+    ("machine", "core/cluster/src/machine/mod.rs"),
+    ("model", "protocol/src/model.rs"),
+    ("short", "protocol/src/short/mod.rs"),
+];
+const FACADES: [&str; 2] = ["src/exports/mod.rs", "protocol/src/lib.rs"];
 
 fn items_of(file: &Path) -> Vec<Item> {
     syn::parse_file(&std::fs::read_to_string(file).unwrap()).unwrap().items
@@ -94,7 +99,7 @@ fn exports() -> BTreeSet<String> {
     let mut exports = BTreeSet::from_iter(exported_macros(&src));
     collect(&items_of(&src.join("lib.rs")), &src, "", &mut exports);
 
-    let mut facades = items_of(&src.join("exports/mod.rs"));
+    let mut facades = FACADES.map(|file| items_of(&root().join(file))).concat();
     facades.retain(|item| matches!(item, Item::Mod(module) if module.content.is_some()));
     collect(&facades, &src, "", &mut exports);
 

@@ -1,4 +1,5 @@
-//! Checks that there are no import cycles between files or between folders, and that modules and layers keep their order.
+//! Checks that there are no import cycles between files or between folders, and that the modules of a crate keep
+//! their order. Cargo enforces the order of the crates.
 //!
 //! A file *imports* every item that it names by a path: in a `use`, in a type, in an expression, or in the arguments of
 //! a macro. The import counts against the file that defines the item, even through a `pub use`. So if `run/mod.rs` has
@@ -134,12 +135,6 @@ impl FilePaths {
         let own = self.bindings.iter().filter(|binding| !binding.is_reexport);
         own.map(|binding| &binding.path).chain(&self.inline)
     }
-
-    /// The names that follow `crate::`, also in re-exports.
-    fn named_from_root(&self) -> BTreeSet<String> {
-        let paths = self.bindings.iter().map(|binding| &binding.path).chain(&self.inline);
-        paths.filter(|path| path[0] == "crate").filter_map(|path| path.get(1).cloned()).collect()
-    }
 }
 
 /// Parses a `T` if one comes next, and otherwise consumes nothing.
@@ -176,6 +171,11 @@ fn from_top_level(path: &[String], depth: usize) -> Segments {
     if inner_count == 0 { path.to_vec() } else { [&["self".to_owned()], &path[inner_count..]].concat() }
 }
 
+/// Whether a file is the root of a binary, or of the crate around a family. Here the families are modules of `models`.
+fn is_outside_of_modules(file: &Path) -> bool {
+    file.ends_with("main.rs") || file.ends_with("lib.rs") && file.with_file_name("mod.rs").exists()
+}
+
 /// Adds the files of `folder`, which is the module `module`.
 fn read(folder: &Path, module: &[String], files: &mut Files) {
     for entry in std::fs::read_dir(folder).unwrap() {
@@ -184,7 +184,7 @@ fn read(folder: &Path, module: &[String], files: &mut Files) {
         let inner = [module, std::slice::from_ref(&name)].concat();
         if path.is_dir() && !["tests", "specs"].contains(&name.as_str()) {
             read(&path, &inner, files);
-        } else if path.extension().is_some_and(|extension| extension == "rs") && name != "main" {
+        } else if path.extension().is_some_and(|extension| extension == "rs") && !is_outside_of_modules(&path) {
             let module = if ["mod", "lib"].contains(&name.as_str()) { module.to_vec() } else { inner };
             let paths = FilePaths::of(&std::fs::read_to_string(&path).unwrap());
             files.insert(module, paths.unwrap_or_else(|error| panic!("{}: {error}", path.display())));
@@ -193,7 +193,21 @@ fn read(folder: &Path, module: &[String], files: &mut Files) {
 }
 
 /// The crates whose imports are checked, relative to the repository.
-const FOLDERS: [&str; 5] = ["core/src", "src", "models", "models/stores", "tokio/src"];
+const FOLDERS: [&str; 13] = [
+    "core/system/src",
+    "core/cluster/src",
+    "core/search/src",
+    "core/proof/src",
+    "core/foreign/src",
+    "core/trace/src",
+    "core/logs/src",
+    "core/src",
+    "protocol/src",
+    "src",
+    "models",
+    "models/stores",
+    "tokio/src",
+];
 
 /// The files of the crate in one of [`FOLDERS`]. They are parsed once for all tests.
 fn files_of(folder: &str) -> &'static Files {
@@ -391,46 +405,21 @@ fn paths_outside_of_a_use_close_a_cycle() {
     }
 }
 
-/// The modules that `ARCHITECTURE.md` lists, each with the number of its row. Those that every module may use come last.
-fn stated_rows() -> BTreeMap<String, usize> {
-    let text = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
-    let mut paragraphs = text.split("\n\n").skip_while(|paragraph| !paragraph.starts_with("| module | contains |"));
-    let cells = paragraphs.next().unwrap().lines().map(|line| line.split('|').nth(1).unwrap());
-    let mut rows = BTreeMap::new();
-    for (row, text) in cells.enumerate().chain([(usize::MAX, paragraphs.next().unwrap())]) {
-        rows.extend(text.split('`').skip(1).step_by(2).map(|name| (name.to_owned(), row)));
-    }
-    rows
-}
-
 #[test]
-fn modules_keep_the_order_of_the_architecture() {
-    let rows = stated_rows();
-    let mut mistakes = BTreeSet::new();
-    for folder in ["core/src", "src"] {
-        let files = files_of(folder);
-        for (file, imported) in graph(files) {
-            let top = |file: &str| file.split('/').next().unwrap().to_owned();
-            let module = top(&file);
-            if module.is_empty() || file.ends_with("/tests") {
-                continue;
-            }
-            let Some(own) = rows.get(&module) else {
-                mistakes.insert(format!("ARCHITECTURE.md does not list `{module}`"));
-                continue;
-            };
-            let mut named = files[&Segments::from_iter(file.split('/').map(str::to_owned))].named_from_root();
-            named.extend(imported.iter().map(|from| top(from)));
-            let is_above = |other: &String| rows.get(other).is_some_and(|row| row <= own && *row != usize::MAX);
-            let above = named.into_iter().filter(|other| *other != module && is_above(other));
-            mistakes.extend(above.map(|other| format!("{folder}/{file} uses `{other}`, which is not below it")));
-        }
-    }
-    assert!(mistakes.is_empty(), "{mistakes:#?}");
+fn modules_of_the_tool_keep_the_order_of_the_architecture() {
+    let text = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let table = text.split("\n\n").find(|paragraph| paragraph.starts_with("| module | contains |")).unwrap();
+    let row_of = |file: &str| {
+        let name = format!("`{}`", file.split('/').next().unwrap());
+        let row = table.lines().position(|line| line.split('|').nth(1).unwrap().contains(&name));
+        row.unwrap_or_else(|| panic!("ARCHITECTURE.md does not list {name}"))
+    };
 
-    let paths = FilePaths::of("use crate::{run, spec::Check};\n// crate::cli\nfn f() { crate::report::g() }");
-    let named = paths.unwrap().named_from_root();
-    assert_eq!(Vec::from_iter(named.iter().filter(|name| rows.contains_key(*name))), ["report", "run", "spec"]);
+    let is_checked = |file: &&String| !file.is_empty() && !file.ends_with("/tests");
+    for (file, imported) in graph(files_of("src")).iter().filter(|(file, _)| is_checked(file)) {
+        let higher = imported.iter().filter(is_checked).find(|from| row_of(from) < row_of(file));
+        assert_eq!(higher, None, "src/{file} imports from a higher module");
+    }
 }
 
 /// Requires that each of `layers`, which are the folders of `module`, imports only earlier ones. The rest of the module
@@ -450,7 +439,7 @@ fn assert_layers(folder: &str, module: &str, layers: &[&str]) {
 
 #[test]
 fn layers_of_the_cluster_import_only_lower_ones() {
-    assert_layers("core/src", "cluster", &["rules", "nodes", "words", "orbits", "judge", "pruning", "steps"]);
+    assert_layers("core/cluster/src", "cluster", &["rules", "nodes", "words", "orbits", "judge", "pruning", "steps"]);
 }
 
 #[test]

@@ -10,9 +10,9 @@ use quorate_test_support::root;
 const FOLDER_FILES_MAX: usize = 20;
 const TYPE_FILES_MAX: usize = 8;
 
-/// Each folder of the two crates, relative to the repository, with its files.
+/// Each folder of the toolkit's crates, relative to the repository, with its files.
 fn folders() -> BTreeMap<PathBuf, Vec<PathBuf>> {
-    let (mut folders, mut open) = (BTreeMap::new(), vec![root().join("core/src"), root().join("src")]);
+    let (mut folders, mut open) = (BTreeMap::new(), ["core", "protocol/src", "src"].map(|it| root().join(it)).to_vec());
     while let Some(folder) = open.pop() {
         let paths = std::fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
         let (inner, files): (Vec<_>, Vec<_>) = paths.partition(|path| path.is_dir());

@@ -5,7 +5,7 @@
 //! declaration with `--allow declared-reads`. Otherwise a search that needs no declaration decides, if it can do so with
 //! a [fixed amount of work](PLAIN_WORK).
 
-use crate::system::caveats::{Caveat, Kind};
+use quorate_system::system::caveats::{Caveat, Kind};
 
 /// The work that a search without the declaration gets, in steps of the full search. That is some seconds.
 pub(crate) const PLAIN_WORK: u64 = 1 << 28;

@@ -6,11 +6,10 @@
 
 use std::hash::BuildHasher;
 
+use quorate_proof::proof::Proof;
+use quorate_system::system::caveats::{Caveat, Covering, Kind, Subject, merge};
+use quorate_system::system::{Explain, PropertySet};
 use rustc_hash::FxBuildHasher;
-
-use crate::proof::Proof;
-use crate::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use crate::system::{Explain, PropertySet};
 
 /// What the proofs of the reductions yield besides their verdicts.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +18,7 @@ pub(super) struct Coverage {
     pub(super) caveats: Option<Vec<Caveat>>,
     /// A hash of all calls of handlers and their results, from the first proof that has one.
     pub(super) fingerprint: Option<u64>,
-    /// Whether a proof has met a [late save](crate::system::Shortcuts::has_uninterrupted_save) without its crash.
+    /// Whether a proof has met a [late save](quorate_system::system::Shortcuts::has_uninterrupted_save) without its crash.
     pub(super) has_uninterrupted_save: bool,
     /// The names of the properties whose only proof rests on `reads_fact`, in a check that does not accept that. Their
     /// verdicts must be withdrawn.

@@ -8,12 +8,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use crate::cluster::{AnyCluster, PassedOrbits};
-use crate::model::{
+use quorate_cluster::cluster::{AnyCluster, PassedOrbits};
+use quorate_cluster::model::{
     Deviations, Environment, NoDeviation, Property, Protocol, ProtocolInfo, Reductions, Roster, Symmetry,
 };
-use crate::system::{Preserved, Successors, TransitionSystem};
-use crate::{Actor, Id, Out};
+use quorate_system::system::{Preserved, Successors, TransitionSystem};
+use stateright::actor::Actor;
+use stateright::actor::Id;
+use stateright::actor::Out;
 
 /// Exchanges that generate every renaming of three nodes.
 const ALL_PAIRS: &[[usize; 2]] = &[[0, 1], [1, 2]];
@@ -62,7 +64,7 @@ impl Actor for Greeters {
     }
 }
 
-crate::params! {
+quorate_cluster::params! {
     /// There are none.
     struct Params {}
 }

@@ -12,8 +12,8 @@
 //! has declared. The unreduced system has the *real* form. There the delivery may be step 1, and the property may have
 //! another value. So [`replay_declared`] looks each step up by its action, and evaluates the property again.
 
-use crate::engine::{Ending, Path};
-use crate::system::{Explain, PropertySet, Successors, Word};
+use quorate_search::engine::{Ending, Path};
+use quorate_system::system::{Explain, PropertySet, Successors, Word};
 
 /// Replays a path of `subsystem` on the unreduced system. Returns `None` if a step is missing there, or has another
 /// action.

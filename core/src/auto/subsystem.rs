@@ -4,8 +4,8 @@
 //! history. If the check has `[exclusion, progress, built-in]`, the subsystem for `progress` has `[progress, built-in]`.
 //! So its *own* indices `{0, 1}` are `{1, 2}` in the check, and `{0, 1}` of the check is `{0}` in the subsystem.
 
-use crate::engine::Method;
-use crate::system::{Explain, PropertyCard, PropertySet};
+use quorate_search::engine::Method;
+use quorate_system::system::{Explain, PropertyCard, PropertySet};
 
 /// A system with some of the properties of a check. It shares no tables with others, so dropping it frees them.
 pub(super) struct PropertySubsystem {

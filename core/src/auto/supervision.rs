@@ -11,14 +11,16 @@
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender};
 
+use quorate_cluster::cluster::PassedOrbits;
+use quorate_proof::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
+use quorate_search::engine::{Activity, Method, Path, Statistics, StopReason, StopWhen};
+use quorate_system::parallel;
+use quorate_system::running;
+use quorate_system::system::{Explain, PropertySet, built_in_ix};
+
 use super::coverage::Coverage;
 use super::subsystem::PropertySubsystem;
 use super::task::{ConfirmedPaths, Task};
-use crate::cluster::PassedOrbits;
-use crate::engine::{Activity, Method, Path, Statistics, StopReason, StopWhen};
-use crate::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
-use crate::system::{Explain, PropertySet, built_in_ix};
-use crate::{parallel, running};
 
 /// What a reduction has achieved in all of its subsystems, by the indices of the check.
 #[derive(Clone, Default)]
@@ -27,7 +29,7 @@ pub(super) struct Standing {
     pub(super) found: ConfirmedPaths,
     /// The coverage of the proofs of `proof.cleared`.
     pub(super) coverage: Coverage,
-    /// Whether one of those proofs [may lack a free timeout](crate::engine::SearchRun::may_starve).
+    /// Whether one of those proofs [may lack a free timeout](quorate_search::engine::SearchRun::may_starve).
     pub(super) may_starve: bool,
     /// Why a declaration or an observation is wrong.
     pub(super) refused: Option<String>,

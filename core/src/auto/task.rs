@@ -20,23 +20,23 @@ use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use parking_lot::Mutex;
+use quorate_cluster::cluster::{Entry, Instance, PassedOrbits};
+use quorate_cluster::model::{Environment, NoOpDelivery, Reductions};
+use quorate_proof::proof::{Obstacle, Proof, Reduction, decidable};
+use quorate_search::engine::{
+    Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
+    StopWhen,
+};
+use quorate_system::cancel;
+use quorate_system::memory::Meter;
+use quorate_system::system::caveats::Kind;
+use quorate_system::system::{Explain, Feature, Instantiated, ModelForm, PropertyCard, PropertySet};
+use quorate_trace::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
 use super::accepted::Accepted;
 use super::coverage::Coverage;
 use super::replay::{replay_declared, replay_unreduced};
 use super::subsystem::PropertySubsystem;
-use crate::cancel;
-use crate::cluster::{Entry, Instance, PassedOrbits};
-use crate::engine::{
-    Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
-    StopWhen,
-};
-use crate::memory::Meter;
-use crate::model::{Environment, NoOpDelivery, Reductions};
-use crate::proof::{Obstacle, Proof, Reduction, decidable};
-use crate::system::caveats::Kind;
-use crate::system::{Explain, Feature, Instantiated, ModelForm, PropertyCard, PropertySet};
-use crate::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
 /// The work of shortening a witness, in steps of the full search. A check may have many, and a reader needs few.
 const WITNESS_WORK: u64 = MINIMISING_WORK / 8;

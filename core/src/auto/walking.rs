@@ -14,16 +14,19 @@
 use std::ops::Range;
 
 use parking_lot::Mutex;
+use quorate_proof::proof::Reduction;
+use quorate_proof::proof::reduced::{Bursts, Cache, Reduced};
+use quorate_search::engine::{
+    Activity, Attempt, Decisions, Ended, Method, Path, Phase, Silent, Stage, Statistics, StopReason,
+};
+use quorate_search::simulate::{WalkPlan, WalkSettings, WalkStrategy};
+use quorate_system::parallel;
+use quorate_system::running;
+use quorate_system::sort::Arrange;
+use quorate_system::system::PropertySet;
 
 use super::subsystem::PropertySubsystem;
 use super::task::{ConfirmedPaths, Task};
-use crate::engine::{Activity, Attempt, Decisions, Ended, Method, Path, Phase, Silent, Stage, Statistics, StopReason};
-use crate::proof::Reduction;
-use crate::proof::reduced::{Bursts, Cache, Reduced};
-use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
-use crate::sort::Arrange;
-use crate::system::PropertySet;
-use crate::{parallel, running};
 
 /// The walks of a full batch of bursts.
 const BURSTS_PER_BATCH: u64 = 1 << 8;

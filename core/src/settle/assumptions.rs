@@ -9,15 +9,16 @@
 //! model, and a run that is stuck behind them is a violation: an assumption that the protocol declares as a guard, and
 //! any assumption for a property that the question calls *guarded*, because the check expects its violation.
 
+use quorate_search::engine::{Decisions, Paths, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::{Caveat, Explain, PropertySet, Shortcuts};
+use quorate_trace::trace::blocked_at_end;
+
 use super::further::{Further, Searcher};
 use super::inquiry::{is_about_progress, with_verdict};
 use super::question::Question;
 use super::quota::Quota;
 use super::timeouts::with_every_free_timeout;
 use crate::auto::Decided;
-use crate::engine::{Decisions, Paths, Settings, StopReason, StopWhen, Verdict};
-use crate::system::{Caveat, Explain, PropertySet, Shortcuts};
-use crate::trace::blocked_at_end;
 
 /// Withdraws the violations of deadlock freedom and liveness that only plain assumptions cause, and returns their
 /// properties. Returns `None`, and leaves `decided` as it is, if there is none or a further search is impossible.

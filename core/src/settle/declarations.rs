@@ -8,12 +8,13 @@
 //! If the plain system is too large, the properties are undecided, and an [`Attempt`] names what to accept. The same is
 //! true of the proofs that reductions have made for an `ActorModel`. Its plain search has run beside them.
 
+use quorate_search::engine::{Attempt, Decisions, Ended, Limits, Method, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::caveats::{Caveat, Kind};
+use quorate_system::system::{Explain, PropertySet};
+
 use super::further::Searcher;
 use super::inquiry::with_verdict;
 use crate::auto::{Decided, PLAIN_WORK};
-use crate::engine::{Attempt, Decisions, Ended, Limits, Method, Settings, StopReason, StopWhen, Verdict};
-use crate::system::caveats::{Caveat, Kind};
-use crate::system::{Explain, PropertySet};
 
 /// Replaces or withdraws each proof that rests on a declaration which is not accepted.
 pub(super) fn judge(searcher: &Searcher<'_>, decided: &mut Decided) {

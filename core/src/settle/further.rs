@@ -9,17 +9,18 @@ use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::time::Instant;
 
+use quorate_cluster::cluster::Instance;
+use quorate_cluster::model::Environment;
+use quorate_logs::logs::{Misfit, search_along};
+use quorate_search::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
+use quorate_system::memory::{Meter, Resident};
+use quorate_system::system::{Caveat, Explain, Successors, is_cut_before_goal};
+use quorate_system::traversal::{self, Order, Traversal};
+use quorate_trace::trace::{Labels, step_lines};
+
 use super::onward::Onward;
 use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
-use crate::cluster::Instance;
-use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
-use crate::logs::{Misfit, search_along};
-use crate::memory::{Meter, Resident};
-use crate::model::Environment;
-use crate::system::{Caveat, Explain, Successors, is_cut_before_goal};
-use crate::trace::{Labels, step_lines};
-use crate::traversal::{self, Order, Traversal};
 
 /// The width of the lines of a run, in columns.
 const RUN_WIDTH: usize = 100;
@@ -63,7 +64,7 @@ pub(super) struct Searcher<'a> {
     resident: Resident,
     /// For each further search that a verdict rests on: its environment, and the caveats that its handlers have raised.
     raised: RefCell<Vec<(Environment, Vec<Caveat>)>>,
-    /// Whether a further search has met a [late save](crate::system::Shortcuts::has_uninterrupted_save) without its crash.
+    /// Whether a further search has met a [late save](quorate_system::system::Shortcuts::has_uninterrupted_save) without its crash.
     pub(super) has_uninterrupted_save: Cell<bool>,
 }
 
@@ -212,7 +213,7 @@ impl<'a> Searcher<'a> {
     }
 
     /// Visits the states of the question in `system`, until that has freed a timeout on a fair loop. Its look-ahead must
-    /// be [`Loops`](crate::model::LookAhead::Loops). If it lacks a step of the start, such a timeout is presumed, and the
+    /// be [`Loops`](quorate_cluster::model::LookAhead::Loops). If it lacks a step of the start, such a timeout is presumed, and the
     /// search for its runs says why it is impossible.
     pub(super) fn seek_starved_timer(&self, system: &dyn Explain, quota: Quota) -> traversal::Ended<()> {
         let onward = self.question.start.map(|start| Onward::new(system, start));

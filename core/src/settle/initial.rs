@@ -4,9 +4,10 @@
 //! 1". A search evaluates it only on steps. If the counter starts at 5 and the search evaluates no step, it finds
 //! nothing. So the initial states are tested here, and the counterexample is a path without steps.
 
+use quorate_search::engine::{Ending, Finding, Path};
+use quorate_system::system::{PropertyKind, is_wrong_start};
+
 use super::inquiry::Inquiry;
-use crate::engine::{Ending, Finding, Path};
-use crate::system::{PropertyKind, is_wrong_start};
 
 /// Gives each step property that holds so far a finding, if an initial state violates it.
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {

@@ -11,13 +11,14 @@
 //! A question may have a *start*, the steps with which all its runs begin. An *oversight* is a caveat that something
 //! happens in no run, such as a line that never runs.
 
+use quorate_cluster::model::{Environment, NoOpDelivery};
+use quorate_search::engine::{Decisions, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::caveats::{Caveat, Kind};
+use quorate_system::system::{Explain, PropertyKind, PropertySet, ShowsIn};
+
 use super::further::{Further, Searcher};
 use super::quota::Quota;
 use super::verdicts::Environments;
-use crate::engine::{Decisions, Settings, StopReason, StopWhen, Verdict};
-use crate::model::{Environment, NoOpDelivery};
-use crate::system::caveats::{Caveat, Kind};
-use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
 
 const NEEDS_START: &str = "some runs can be searched only from the initial state";
 

@@ -4,13 +4,14 @@
 //! network, so it arrives again after `Prepare`, and all is well. In a real network it is gone, and the node waits
 //! forever.
 //!
-//! From the initial state, the [second search](crate::system::Explain::second_search) has those runs. But a question
+//! From the initial state, the [second search](quorate_system::system::Explain::second_search) has those runs. But a question
 //! may have a *start*, steps with which all its runs begin, and the second search cannot begin there. Then a further
 //! search takes its place, in which each delivery consumes its message.
 
+use quorate_search::engine::Method;
+
 use super::inquiry::{Inquiry, is_about_progress};
 use super::quota::Quota;
-use crate::engine::Method;
 
 /// Decides deadlock freedom and liveness again where the full search has proved them after a start, and the system
 /// would have needed its second search.

@@ -2,7 +2,7 @@
 //! settles that, so it is the one way to a verdict.
 //!
 //! All searches share the rules of the cluster, and some rules discard runs. Where a further search can recover those
-//! runs, it decides. What remains is recorded as a [cut](crate::engine::Cuts).
+//! runs, it decides. What remains is recorded as a [cut](quorate_search::engine::Cuts).
 //!
 //! Suppose that the first search finds no violation of "one leader" and of "each request gets a reply", with ticks of 2
 //! seconds. The nodes read their clocks, so a further search has ticks of 1 second, and finds two leaders. The other
@@ -50,6 +50,10 @@ mod ticks;
 mod timeouts;
 mod verdicts;
 
+use quorate_search::engine::Progress;
+use quorate_system::system::caveats::{Caveat, Kind, Subject};
+use quorate_system::system::{Explain, PropertySet};
+
 use self::further::Searcher;
 use self::inquiry::Inquiry;
 pub use self::question::Question;
@@ -57,9 +61,6 @@ use self::repeated::{subjects, withheld};
 pub use self::start::Start;
 pub use self::ticks::with_tick;
 pub use self::verdicts::{Answer, Environments, Verdicts};
-use crate::engine::Progress;
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{Explain, PropertySet};
 
 /// Decides the properties of a question.
 ///

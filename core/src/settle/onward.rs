@@ -11,12 +11,13 @@
 //!
 //! A liveness property has a *finding* in a state if its goal does not hold there. It *asks* if its trigger holds.
 
-use super::start::Start;
-use crate::engine::{Decisions, Ending, Path};
-use crate::system::{
+use quorate_search::engine::{Decisions, Ending, Path};
+use quorate_system::system::{
     Action, Evidence, Explain, PathConfirmation, PropertyCard, PropertyConditions, PropertyKind, PropertySet,
     ReportInternals, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
+
+use super::start::Start;
 
 /// A system that begins after a [`Start`]. Its liveness properties remember what has happened before.
 pub(super) struct Onward<'a> {

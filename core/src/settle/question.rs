@@ -14,14 +14,15 @@
 
 use std::sync::Arc;
 
+use quorate_cluster::cluster::{AnyCluster, Instance};
+use quorate_cluster::model::Reductions;
+use quorate_logs::logs::{Scenario, search_along};
+use quorate_search::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
+use quorate_system::system::{Explain, PropertySet, TransitionSystem};
+
 use super::onward::Onward;
 use super::start::Start;
 use crate::auto::{Accepted, Decided, Searches};
-use crate::cluster::{AnyCluster, Instance};
-use crate::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
-use crate::logs::{Scenario, search_along};
-use crate::model::Reductions;
-use crate::system::{Explain, PropertySet, TransitionSystem};
 
 /// Asks for the verdicts of all properties of a system.
 #[derive(Clone, Copy)]

@@ -5,8 +5,8 @@
 //! depth 40, the quota is 8,000,000 states and depth 2,000. No part of a quota is a time, so the result is the same on
 //! every machine.
 
-use crate::engine::{Limits, Phase, Progress, Statistics, StopReason};
-use crate::system::Explain;
+use quorate_search::engine::{Limits, Phase, Progress, Statistics, StopReason};
+use quorate_system::system::Explain;
 
 const GROWTH_MAX: u64 = 16;
 const STATES_MIN: u64 = 2_000_000;

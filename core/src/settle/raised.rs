@@ -9,11 +9,12 @@
 
 use std::collections::BTreeSet;
 
+use quorate_cluster::model::Environment;
+use quorate_search::engine::{Ending, Path, Verdict};
+use quorate_system::system::caveats::{Caveat, Certainty, Kind, Reach};
+
 use super::further::{Searcher, needs_run};
 use super::inquiry::Inquiry;
-use crate::engine::{Ending, Path, Verdict};
-use crate::model::Environment;
-use crate::system::caveats::{Caveat, Certainty, Kind, Reach};
 
 /// The search for the runs behind caveats ends at this many states.
 const STATES_MAX: usize = 500_000;

@@ -13,17 +13,18 @@
 //!
 //! More faults keep a violation: its run has no late loss, so the search without late losses still finds it.
 //!
-//! The model says when a node has no resend left, in the [assumption](crate::model::Protocol::RETRY_BOUND) that its
+//! The model says when a node has no resend left, in the [assumption](quorate_cluster::model::Protocol::RETRY_BOUND) that its
 //! resends suffice. A check that expects the violation takes the bound to be part of the system.
 
 use std::sync::Arc;
 
+use quorate_cluster::model::{Environment, NoOpDelivery};
+use quorate_search::engine::{Ending, Path, Paths, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::{Caveat, Explain, PropertySet, ShowsIn};
+use quorate_trace::trace::in_whole;
+
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
-use crate::engine::{Ending, Path, Paths, Settings, StopReason, StopWhen, Verdict};
-use crate::model::{Environment, NoOpDelivery};
-use crate::system::{Caveat, Explain, PropertySet, ShowsIn};
-use crate::trace::in_whole;
 
 /// Applies the rule of this module to the violations of deadlock freedom and liveness.
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {

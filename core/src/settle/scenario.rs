@@ -14,14 +14,15 @@
 //! The runs of the second row are real, but no verdict on safety covers them. So their findings do not count. The line also
 //! stays unmatched if a search ends at a limit, or if runs are left that no search has, such as those beyond a bound.
 
+use quorate_cluster::model::{Budget, Environment, LookAhead};
+use quorate_logs::logs::Misfit;
+use quorate_search::engine::Decisions;
+use quorate_system::system::caveats::{Caveat, Kind};
+use quorate_system::system::{Feature, PropertySet, Shortcuts};
+
 use super::further::Further;
 use super::inquiry::Inquiry;
 use super::ticks::{note_tick_of_findings, times_between_ticks, with_tick};
-use crate::engine::Decisions;
-use crate::logs::Misfit;
-use crate::model::{Budget, Environment, LookAhead};
-use crate::system::caveats::{Caveat, Kind};
-use crate::system::{Feature, PropertySet, Shortcuts};
 
 /// Searches the discarded runs if no run of the first search fits the scenario. Returns the line that none of them
 /// matches either, if that is certain.

@@ -1,15 +1,16 @@
 //! Does a result depend on the order of a hash map that stays in a state?
 //!
 //! A node keeps its votes in a hash map, and breaks a tie by their order. Each clone of the map has the seed of the first,
-//! so [repeating the call](crate::hash_maps) gives the same result each time. But the next check may give another one.
+//! so [repeating the call](quorate_system::hash_maps) gives the same result each time. But the next check may give another one.
 //!
 //! So if a step has created a map, the first states are searched again in several new systems, each with new seeds. All
 //! these searches must have the same counts and findings.
 
+use quorate_search::engine::{Decisions, Ended, Limits, Paths, Settings, Silent, StopReason, decide};
+use quorate_system::hash_maps::Repeats;
+use quorate_system::system::built_in_ix;
+
 use super::question::Question;
-use crate::engine::{Decisions, Ended, Limits, Paths, Settings, Silent, StopReason, decide};
-use crate::hash_maps::Repeats;
-use crate::system::built_in_ix;
 
 /// A tie of two entries survives so many searches with a chance of one in eight million.
 const SEARCH_COUNT: usize = 24;

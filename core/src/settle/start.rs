@@ -4,8 +4,8 @@
 //! data, such as "node 0 times out; a tick passes". If the tick was 1,000 ms, a system with ticks of 250 ms takes that
 //! start in five steps: the timeout, and four ticks.
 
-use crate::engine::{Ending, Path, PortableStep};
-use crate::system::{Action, Explain, Snapshot, Successors, Word};
+use quorate_search::engine::{Ending, Path, PortableStep};
+use quorate_system::system::{Action, Explain, Snapshot, Successors, Word};
 
 /// The first steps of a run. They are plain data, so the system of a further search can take them too.
 #[derive(Clone, Debug)]

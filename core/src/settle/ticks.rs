@@ -14,12 +14,13 @@
 //! A model that sets its own tick gets no shorter one. The properties hold with that tick, as with one that the check
 //! sets. If the nodes compare times, the report names it.
 
+use quorate_cluster::model::Environment;
+use quorate_system::system::caveats::{Caveat, Kind};
+use quorate_system::system::{ModelForm, PropertySet, Shortcuts};
+
 use super::further::Further;
 use super::inquiry::Inquiry;
 use super::quota::Quota;
-use crate::model::Environment;
-use crate::system::caveats::{Caveat, Kind};
-use crate::system::{ModelForm, PropertySet, Shortcuts};
 
 const SECOND_MS: u32 = 1000;
 /// Few models can afford a tick of a millisecond. So an optional tick is searched only if the search before it predicts

@@ -15,14 +15,15 @@
 //!
 //! A proved property that is still in doubt after these searches becomes undecided.
 
+use quorate_cluster::model::{Environment, LookAhead};
+use quorate_search::engine::{Decisions, Method, StopReason, Verdict};
+use quorate_system::components::Components;
+use quorate_system::system::{Explain, Feature, PropertyKind, PropertySet, Successors};
+use quorate_system::traversal::{Ended, Order, Traversal};
+
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use super::quota::Quota;
-use crate::components::Components;
-use crate::engine::{Decisions, Method, StopReason, Verdict};
-use crate::model::{Environment, LookAhead};
-use crate::system::{Explain, Feature, PropertyKind, PropertySet, Successors};
-use crate::traversal::{Ended, Order, Traversal};
 
 const FAR: &str = "too many states follow a call to tell whether its answer can come (`--timeouts unlimited`)";
 const STARVED: &str = "a deadline must fire, and the budget of timeouts is spent (`--timeouts unlimited`)";

@@ -11,11 +11,12 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate_cluster::model::Environment;
+use quorate_logs::logs::Misfit;
+use quorate_search::engine::{Attempt, Decisions, Ended, Method, SearchRun, Statistics, StopReason};
+use quorate_system::system::{Caveat, Explain, PropertySet};
+
 use crate::auto::Decided;
-use crate::engine::{Attempt, Decisions, Ended, Method, SearchRun, Statistics, StopReason};
-use crate::logs::Misfit;
-use crate::model::Environment;
-use crate::system::{Caveat, Explain, PropertySet};
 
 /// Decisions that account for the discarded runs. Reports and pages accept no others, and cannot change a verdict.
 #[derive(Clone, Debug)]
@@ -107,7 +108,7 @@ impl Answer {
 
     /// What the last further search has not seen happen either, if there was one. It has more runs than the first, so
     /// it can refute the oversights of that search. A caller that reports them
-    /// [merges](crate::system::caveats::merge()) this list into them.
+    /// [merges](quorate_system::system::caveats::merge()) this list into them.
     pub fn further_oversights(&self) -> Option<&[Caveat]> {
         self.further_oversights.as_deref()
     }

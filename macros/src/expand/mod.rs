@@ -31,7 +31,7 @@ pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
             let ident = &role.ident;
             let one = quote!(::quorate::Id);
             let ty = if role.count.is_some() { quote!(&'static [#one]) } else { one };
-            Some(quote!(#[allow(dead_code)] pub(crate) #ident: #ty))
+            Some(quote!(#[doc = "The nodes of this role."] #[allow(dead_code)] pub #ident: #ty))
         }
         Setup::Require { .. } => None,
     });

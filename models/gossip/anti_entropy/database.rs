@@ -24,7 +24,8 @@ pub type Items = BTreeMap<Id, Entry>;
 /// The database of a site.
 #[derive(Clone, Debug)]
 pub struct Database {
-    pub(crate) deviations: Deviations<Deviation>,
+    /// The mistakes that it makes.
+    pub deviations: Deviations<Deviation>,
 }
 
 impl Database {

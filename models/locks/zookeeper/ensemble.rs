@@ -8,7 +8,7 @@ use crate::stores::zookeeper::{Ensemble, Tree};
 
 /// The handlers of the ensemble, which all locks share.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Service {
+pub struct Service {
     /// When it ends sessions.
     rules: Ensemble,
     /// Whether the leader has a heartbeat, by which the next leader notices an election.
@@ -17,13 +17,13 @@ pub(crate) struct Service {
 
 impl Service {
     /// An ensemble whose sessions end after `timeout` ticks, or with 0 at any moment.
-    pub(crate) fn new(ends_sessions: bool, timeout: usize, elections: bool) -> Self {
+    pub fn new(ends_sessions: bool, timeout: usize, elections: bool) -> Self {
         let rules = Ensemble { ends_sessions, timeout: timeout as u8 };
         Self { rules, has_heartbeat: elections && ends_sessions && timeout > 0 }
     }
 
     /// After a restart, each session has its whole timeout again.
-    pub(crate) fn on_start(self, tree: &mut Tree, saved: Option<&Storage>, out: &mut Output) {
+    pub fn on_start(self, tree: &mut Tree, saved: Option<&Storage>, out: &mut Output) {
         self.beat(out);
         if let Some(Storage::Ensemble(saved)) = saved {
             self.rules.renew_all(saved, out);
@@ -32,14 +32,15 @@ impl Service {
     }
 
     /// Executes a command, and replies.
-    pub(crate) fn on_msg(self, tree: &mut Tree, msg: &Msg, out: &mut Output) {
+    pub fn on_msg(self, tree: &mut Tree, msg: &Msg, out: &mut Output) {
         let &Msg::Request(request) = msg else { return };
         let elected = self.rules.elected(tree, out);
         let after = self.rules.on_request(elected.as_ref().unwrap_or(tree), request, out);
         replicate(tree, after, out);
     }
 
-    pub(crate) fn on_timer(self, tree: &mut Tree, timer: Timer, out: &mut Output) {
+    /// Handles one of the ensemble's timers.
+    pub fn on_timer(self, tree: &mut Tree, timer: Timer, out: &mut Output) {
         match timer {
             Timer::Session(timeout) => {
                 // After an election the session has its whole timeout again.

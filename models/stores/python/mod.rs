@@ -3,7 +3,7 @@
 //! There a store is an ordinary node, so crashes, timers, symmetry and a user's own methods need nothing special. Its
 //! state is two terms: `stored`, which survives a crash and which properties read, and `live`. The node passes both to
 //! [`answer`] with each command, and gets the new ones back. A program enables this with
-//! [`register_stores`](quorate::external::register_stores).
+//! `quorate::external::register_stores`.
 //!
 //! | `action` | other fields | does |
 //! |---|---|---|

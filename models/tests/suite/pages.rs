@@ -6,8 +6,10 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use quorate_test_support::root;
 
 /// The folders with sources or pages.
-const FOLDERS: [&str; 12] =
-    [".ci", "benches", "core", "docs", "examples", "macros", "models", "python", "specs", "src", "tests", "tokio"];
+const FOLDERS: [&str; 13] = [
+    ".ci", "benches", "core", "docs", "examples", "macros", "models", "protocol", "python", "specs", "src", "tests",
+    "tokio",
+];
 
 /// The names of the folders that cargo, npm and pip fill. Their pages are those of other projects.
 const INSTALLED: [&str; 3] = ["target", "node_modules", "packages"];

@@ -5,7 +5,7 @@ is in use. A call that is abandoned keeps its tag in use until the answer has co
 a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one. Only a
 read can do that: see `repeats`.
 
-Proofs edit these tags and the abandoned calls of a state: see `core/src/behaviour/tagged_calls.rs`.
+Proofs edit these tags and the abandoned calls of a state: see `core/cluster/src/behaviour/tagged_calls.rs`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 //! The progress line: updated in place on a terminal, printed periodically elsewhere.
 
 mod forecast;
+mod speed;
 
 use std::io::Write;
 use std::time::{Duration, Instant};
@@ -10,6 +11,7 @@ use quorate_core::exit::Exit;
 use quorate_core::memory::Resident;
 
 use self::forecast::{Forecast, forecast};
+use self::speed::SpeedNote;
 use crate::cli::{Session, Streams};
 use crate::report::numbers::{bytes, count, counted};
 use crate::report::{cut, width as width_of};
@@ -25,28 +27,6 @@ const OPEN_NAMES_MAX: usize = 3;
 /// A run that is shorter than this needs no line.
 const SILENCE: Duration = Duration::from_millis(300);
 
-/// A run that takes this long is worth the time to optimise the engine.
-const WORTH_OPTIMISING: Duration = Duration::from_secs(10);
-
-/// The level at which a crate from `new` compiles the engine.
-const QUICK_LEVEL: &str = "z";
-
-/// What to do about an engine that was compiled at this level, if it is slow.
-fn speed_note(opt_level: &str) -> Option<String> {
-    if opt_level == QUICK_LEVEL {
-        return Some(format!(
-            "this engine is built for quick compiles, and one line makes its searches about four times as fast\n  \
-             in Cargo.toml, change `quorate-core = {{ opt-level = \"{QUICK_LEVEL}\"` to `quorate-core = {{ opt-level = 2`"
-        ));
-    }
-    (!["2", "3"].contains(&opt_level)).then(|| {
-        format!(
-            "searches are several times as fast if quorate-core has opt-level 2, and not {opt_level}\n  \
-             set it under `[profile.release.package]` in Cargo.toml, and run with `--release`"
-        )
-    })
-}
-
 /// Calls `run` with a listener that shows progress and notes, and passes the other updates to `print`.
 pub(crate) fn shown<'w, T>(
     session: &Session<'_>,
@@ -55,14 +35,12 @@ pub(crate) fn shown<'w, T>(
     mut print: impl FnMut(RunEvent<'_>, &Board<'_>, &mut Streams<'w>),
 ) -> T {
     let mut line = Line::new(session);
-    let mut speed_note = speed_note(quorate_core::OPT_LEVEL);
+    let mut speed_note = SpeedNote::of_this_build();
     let result = run(&mut |update, board| {
         let is_cut = matches!(update, RunEvent::Ended(it) if matches!(it.exit(), Exit::Undecided | Exit::Interrupted));
-        let is_quick = quorate_core::OPT_LEVEL == QUICK_LEVEL;
-        let patience = if is_cut && is_quick { SILENCE } else { WORTH_OPTIMISING };
-        if let Some(note) = speed_note.take_if(|_| line.started.elapsed() > patience) {
+        if let Some(note) = speed_note.take_if(|note| note.is_due(line.started.elapsed(), is_cut)) {
             line.clear(streams.err);
-            streams.note(&note);
+            streams.note(&note.to_string());
         }
         if !matches!(update, RunEvent::Tick) {
             line.clear(streams.err);
@@ -401,22 +379,5 @@ mod tests {
             row[..written.len()].copy_from_slice(&written);
         }
         assert!(screen.contains("1,000,000 distinct") && row.iter().all(|letter| *letter == ' '), "{screen:?}");
-    }
-
-    #[test]
-    fn the_note_quotes_the_line_of_a_new_crate() {
-        let folder = tempfile::tempdir().unwrap();
-        let session = Session { folder: folder.path().to_owned(), ..Session::new(&[]) };
-        session.run(["new", "design"], &mut Vec::new(), &mut Vec::new());
-        let manifest = std::fs::read_to_string(folder.path().join("design/Cargo.toml")).unwrap();
-        assert!(manifest.contains(speed_note(QUICK_LEVEL).unwrap().split('`').nth(1).unwrap()), "{manifest}");
-    }
-
-    #[test]
-    fn only_an_engine_without_full_optimisation_gets_a_note() {
-        assert_eq!(
-            ["0", "1", "s", "z", "2", "3"].map(|level| speed_note(level).is_some()),
-            [true, true, true, true, false, false]
-        );
     }
 }

@@ -4,15 +4,13 @@ pub mod testing;
 
 /// For the code that the macros generate.
 pub mod macros {
-    pub use quorate_core::foreign::{Encoder, Room, Width, adapted};
-    pub use quorate_core::model::StepCondition;
-    pub use quorate_core::system::{PropertyCard, PropertyKind};
+    pub use quorate_core::foreign::{Encoder, Room, Width};
+    pub use quorate_protocol::__private::macros::*;
 
     #[cfg(not(feature = "commands"))]
     pub use crate::assertion::assert_spec;
     #[cfg(feature = "commands")]
     pub use crate::cli::assert::assert_spec;
-    pub use crate::short::generated::*;
 }
 
 /// For the binary `quorate`: its shipped specs and questions, and its commands `fork` and `conform`.
@@ -26,14 +24,6 @@ pub mod binary {
     pub use crate::subcommand::{Invocation, Subcommand};
     pub use crate::text::shell::command_line;
     pub use crate::text::visible::visible;
-}
-
-/// For the crate `quorate-stores`.
-pub mod stores {
-    pub use quorate_core::model::{FOREVER_MS, is_node_paused};
-    pub use quorate_core::system::words::{Changes, serialize_store, serialize_text};
-
-    pub use crate::short::generated::Roles;
 }
 
 /// For the crate `quorate-tokio`.

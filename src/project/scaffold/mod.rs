@@ -22,14 +22,15 @@ pub use origin::Origin;
 
 use self::workflow::{OWN_FILE, Workflow};
 use super::Error;
+use super::packages::is_own_package;
 use crate::caveats::Name;
 use crate::program;
 
 /// Cargo refuses these as the name of a package, or they would hide a crate that the code uses.
 const RESERVED: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else \
     enum examples extern false final fn for gen if impl in incremental let loop macro match mod move mut override priv \
-    proc-macro pub quorate quorate-core quorate-macros quorate-stores ref return self serde stateright static std struct \
-    super test trait true try type typeof unsafe unsized use virtual where while yield";
+    proc-macro pub ref return self serde stateright static std struct super test trait true try type typeof unsafe unsized \
+    use virtual where while yield";
 
 /// The `AGENTS.md` of a new project. The template has another name, so that no assistant applies it to this repository.
 const AGENTS: &str = include_str!("templates/agents.md.in");
@@ -87,9 +88,12 @@ fn write_project(base: &Path, folder: &Path, files: &[(&str, &str)], workflow: &
     Ok(format!("{outside}{shown} written, {count} files\n  {enter}\n"))
 }
 
-/// The text of a `Cargo.toml`. `engine_level` is the `opt-level` of `quorate-core`, as TOML.
-fn manifest(name: &str, engine_level: &str, dependencies: &[String], origin: &Origin) -> String {
+/// The text of a `Cargo.toml`. `engine_level` is the `opt-level` of the core, as TOML.
+fn manifest(name: &str, engine_level: &str, dependencies: &[String], has_stores: bool, origin: &Origin) -> String {
+    // Cargo warns of a profile for a package that the crate does not have.
+    let of_stores = if has_stores { "quorate-stores.opt-level = 0\n" } else { "" };
     include_str!("templates/manifest.toml")
+        .replace("STORES\n", of_stores)
         .replace("ENGINE_LEVEL", engine_level)
         .replace("NAME", name)
         .replace("DEPENDENCIES", &(dependencies.join("\n") + &origin.patches()))
@@ -104,7 +108,7 @@ pub(crate) fn engine_manifest(origin: &Origin) -> String {
 [target.'cfg(target_os = "linux")'.dependencies]
 mimalloc = { version = "3", features = ["no_thp"] }
 "#;
-    manifest("quorate-engine", "2", &dependencies, origin) + "\n[lib]\npath = \"lib.rs\"\n" + allocator
+    manifest("quorate-engine", "2", &dependencies, true, origin) + "\n[lib]\npath = \"lib.rs\"\n" + allocator
 }
 
 /// The command that checks a new crate, in its folder. Only a program with the engine's libraries can build it itself.
@@ -126,7 +130,8 @@ pub struct NewCrate {
     origin: Origin,
     dependencies: Vec<String>,
     files: BTreeMap<String, String>,
-    /// The `opt-level` of `quorate-core`, as TOML.
+    has_stores: bool,
+    /// The `opt-level` of the core, as TOML.
     engine_level: &'static str,
 }
 
@@ -142,12 +147,20 @@ impl NewCrate {
             let rule = "begin with a letter, and use lower-case letters, digits, `-` and `_`, as in `my-lock`";
             return Err(Error::Usage(format!("{name:?} is no name for a crate: {rule}")));
         }
-        if RESERVED.split_whitespace().any(|reserved| reserved == name.replace('_', "-")) {
+        let with_dashes = name.replace('_', "-");
+        if is_own_package(&with_dashes) || RESERVED.split_whitespace().any(|reserved| reserved == with_dashes) {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
         let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
-        let new =
-            Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
+        let new = Self {
+            folder: folder.to_owned(),
+            name,
+            origin,
+            dependencies,
+            files: BTreeMap::new(),
+            has_stores: false,
+            engine_level: "2",
+        };
         Ok(new
             .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file("quorate.toml", project_settings())
@@ -189,7 +202,7 @@ impl NewCrate {
     #[must_use]
     pub fn with_stores(self) -> Self {
         let line = self.origin.dependency("quorate-stores", "");
-        self.dependency(line)
+        Self { has_stores: true, ..self }.dependency(line)
     }
 
     /// Writes the crate, relative to `base`. Returns what to print: the next commands, and a note if the crate builds on
@@ -198,7 +211,7 @@ impl NewCrate {
     /// # Errors
     /// If the folder is not empty, or a file cannot be written.
     pub fn write(mut self, base: &Path) -> Result<String, Error> {
-        let manifest = manifest(&self.name, self.engine_level, &self.dependencies, &self.origin);
+        let manifest = manifest(&self.name, self.engine_level, &self.dependencies, self.has_stores, &self.origin);
         self.files.insert("Cargo.toml".to_owned(), manifest);
         // Cargo keeps these tested versions, and removes the packages that the crate does not need.
         if let Some(versions) = self.origin.versions() {

@@ -6,9 +6,7 @@ use toml_edit::{DocumentMut, Item, Value};
 
 use super::workflow::{self, Workflow};
 use crate::project::Error;
-
-/// The crates that `quorate` and `quorate-stores` depend on.
-const PACKAGES: [&str; 3] = ["quorate", "quorate-core", "quorate-macros"];
+use crate::project::packages::BELOW_TOOLKIT;
 
 /// The source of quorate: a checkout, a git repository or a registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,7 +92,7 @@ impl Origin {
     /// What follows the dependencies: packages name one another by version, as if they were in a registry.
     pub(crate) fn patches(&self) -> String {
         let Source::Package(_) = &self.0 else { return String::new() };
-        let lines = PACKAGES.map(|package| self.dependency(package, ""));
+        let lines = BELOW_TOOLKIT.map(|package| self.dependency(package, ""));
         format!("\n\n[patch.crates-io]\n{}", lines.join("\n"))
     }
 

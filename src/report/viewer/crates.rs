@@ -74,11 +74,11 @@ impl Crate {
     }
 
     fn embedded(name: &str) -> Option<Self> {
-        let sources = crate::program::sources().filter(|sources| sources.krate == name)?;
+        let sources = crate::program::sources()?;
         let file = |(path, text): (String, &'static str)| {
             SourceFile::new(format!("{}/{path}", sources.folder), path.as_ref(), Cow::Borrowed(text))
         };
-        Some(Self { files: (sources.files)().into_iter().map(file).collect() })
+        Some(Self { files: (sources.files_of)(name)?.into_iter().map(file).collect() })
     }
 
     /// The file of `quorate explore model.rs`, with its modules.

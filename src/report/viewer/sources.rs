@@ -11,7 +11,8 @@ use serde::Serialize;
 use super::crates::Crate;
 use super::{dispatch, rust};
 
-const TOOLKIT: [&str; 3] = ["quorate", "quorate_core", "quorate_tokio"];
+/// The crates that define actors around a user's type.
+const TOOLKIT: [&str; 5] = ["quorate", "quorate_protocol", "quorate_cluster", "quorate_foreign", "quorate_tokio"];
 
 /// The functions of each handler in Rust, by the variants of its input.
 type Found = BTreeMap<(Compiled, Vec<String>), Vec<Excerpt>>;
@@ -84,7 +85,7 @@ fn split(path: &str) -> (Vec<&str>, &str) {
 
 /// The handler in its source. Without the source it has only a name. `None` if it is part of the toolkit.
 fn find_handler(names: &Compiled, variants: &[String]) -> Option<Vec<Excerpt>> {
-    let (module, owner) = if names.actor.starts_with("quorate::short::") {
+    let (module, owner) = if names.actor.starts_with("quorate_protocol::short::") {
         // The actor of `protocol!` has the name of the role's type.
         (split(names.protocol).0, names.role.as_str())
     } else {

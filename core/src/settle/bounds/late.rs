@@ -11,11 +11,12 @@
 //! - A search exceeds its [`Quota`]. The last bound then stays among the raised ones, and `bounds` leaves the properties
 //!   undecided.
 
-use crate::engine::Ended;
+use quorate_search::engine::Ended;
+use quorate_system::system::{Caveat, PropertySet};
+
 use crate::settle::inquiry::Inquiry;
 use crate::settle::quota::Quota;
 use crate::settle::timeouts::{cut_starved_runs, with_every_free_timeout};
-use crate::system::{Caveat, PropertySet};
 
 /// A loop that has only one way to go has few states with any bound, so no quota would end its searches soon.
 const LATE_MAX: u32 = 64;

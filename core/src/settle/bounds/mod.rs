@@ -15,10 +15,11 @@ mod unbounded;
 
 use std::collections::BTreeSet;
 
+use quorate_system::system::caveats::{Caveat, Certainty};
+use quorate_system::system::{ModelForm, PropertyKind, PropertySet};
+
 use super::assumptions::proved_without_assumptions;
 use super::inquiry::{Inquiry, bound};
-use crate::system::caveats::{Caveat, Certainty};
-use crate::system::{ModelForm, PropertyKind, PropertySet};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
 const GOAL_STATES_MIN: u64 = 2_000_000;

@@ -2,17 +2,18 @@
 //!
 //! A client repeats a write until it is answered. While the server is down, its abandoned requests pile up, so the model
 //! cuts the run after a few of them. That leaves "the write is answered" undecided. The
-//! [resend search](crate::proof::resend#calls-that-time-out) does not count those requests, so its proofs need no bound.
+//! [resend search](quorate_proof::proof::resend#calls-that-time-out) does not count those requests, so its proofs need no bound.
 //! It gives up if one step alone passes the bound.
 //!
 //! Its graph has no end if each copy changes the server, as a write that adds does. So its work is limited.
 
-use crate::engine::{Decisions, Ended, Method, SearchRun, StopReason};
-use crate::model::{Environment, NoOpDelivery};
-use crate::proof::resend::prove_retries;
+use quorate_cluster::model::{Environment, NoOpDelivery};
+use quorate_proof::proof::resend::prove_retries;
+use quorate_search::engine::{Decisions, Ended, Method, SearchRun, StopReason};
+use quorate_system::system::{Caveat, PropertySet};
+
 use crate::settle::further::Searcher;
 use crate::settle::inquiry::Inquiry;
-use crate::system::{Caveat, PropertySet};
 
 /// The least work that the search may do, in steps of the full search. That is about a second.
 const WORK_MIN: u64 = 5_000_000;

@@ -10,14 +10,15 @@ pub(super) mod withheld;
 
 use std::sync::Arc;
 
+use quorate_cluster::cluster::Instance;
+use quorate_cluster::model::Environment;
+use quorate_search::engine::{Attempt, Decisions, Method, Settings, StopReason, Verdict};
+use quorate_system::system::caveats::{Caveat, Covering, Subject, merge};
+use quorate_system::system::{Explain, PropertySet};
+
 use super::inquiry::with_verdict;
 use super::question::Question;
 use super::verdicts::Answer;
-use crate::cluster::Instance;
-use crate::engine::{Attempt, Decisions, Method, Settings, StopReason, Verdict};
-use crate::model::Environment;
-use crate::system::caveats::{Caveat, Covering, Subject, merge};
-use crate::system::{Explain, PropertySet};
 
 /// Answers a question. Returns `None` if its search fails.
 pub(super) type Settler<'s> = &'s dyn Fn(&Question<'_>) -> Option<Answer>;

@@ -13,13 +13,14 @@
 
 use std::time::{Duration, Instant};
 
+use quorate_search::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::caveats::{Caveat, Kind};
+use quorate_system::system::{Instantiated, PropertySet};
+
 use super::{Repeated, Settler, leave_undecided};
-use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
 use crate::settle::inquiry::with_verdict;
 use crate::settle::question::Question;
 use crate::settle::verdicts::Answer;
-use crate::system::caveats::{Caveat, Kind};
-use crate::system::{Instantiated, PropertySet};
 
 const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
 

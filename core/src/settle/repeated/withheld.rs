@@ -5,7 +5,7 @@
 //!
 //! | step | can matter if |
 //! |---|---|
-//! | a crash before a [late save](crate::model::WithinSteps::LateSaves) | a handler of a node that may crash has such a save |
+//! | a crash before a [late save](quorate_cluster::model::WithinSteps::LateSaves) | a handler of a node that may crash has such a save |
 //! | the arrival of an ignored message | a node ignores one, and a condition or an assumption reads the messages in flight |
 //!
 //! Suppose that a voter sends its vote, and then saves it. The first search proves that there is one winner, and notes the
@@ -18,13 +18,14 @@
 
 use std::time::Instant;
 
+use quorate_cluster::model::{Environment, NoOpDelivery};
+use quorate_search::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
+use quorate_system::system::{Explain, PropertySet};
+
 use super::{Repeated, Settler, leave_undecided};
-use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
-use crate::model::{Environment, NoOpDelivery};
 use crate::settle::inquiry::with_verdict;
 use crate::settle::question::Question;
 use crate::settle::verdicts::Answer;
-use crate::system::{Explain, PropertySet};
 
 const LATE_SAVE: &str = "crashes before a save that follows a send or a save were not searched";
 const IGNORED: &str = "states in which an ignored message is gone were not searched";

@@ -1,0 +1,137 @@
+//! An `ActorModel` as a protocol of a catalogue, with the rules and the faults of a [cluster](quorate_cluster::cluster).
+
+mod code;
+mod model;
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexMap;
+use parking_lot::Mutex;
+use quorate_cluster::cluster::{
+    AnyCluster, AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, parameter_values,
+    real_form,
+};
+use quorate_cluster::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
+use quorate_system::running::caught;
+use quorate_system::system::{Explain, ObservableCard, PropertyCard};
+use serde_json::json;
+
+pub use self::model::{Boundary, ClusteredModel, DeclaredReads};
+
+type Build = dyn Fn(&[ParamValue]) -> Result<ClusteredModel, String> + Send + Sync;
+
+/// The catalogue's line for an `ActorModel`.
+pub struct ActorEntry {
+    name: &'static str,
+    parameters: Vec<Parameter>,
+    build: Box<Build>,
+    overflow_probe: Option<fn() -> u8>,
+    /// By the values of the parameters.
+    built: Mutex<BTreeMap<Vec<ParamValue>, Result<ClusteredModel, String>>>,
+}
+
+impl ActorEntry {
+    /// `build` gets a value for each parameter.
+    pub fn new(
+        name: &'static str,
+        parameters: Vec<Parameter>,
+        build: Box<Build>,
+        overflow_probe: Option<fn() -> u8>,
+    ) -> Self {
+        Self { name, parameters, build, overflow_probe, built: Mutex::default() }
+    }
+
+    fn with_values(&self, values: Vec<ParamValue>) -> Result<ClusteredModel, String> {
+        let build = |values: &Vec<ParamValue>| {
+            caught(|| (self.build)(values)).map_err(|panic| format!("building the model panicked: {panic}"))?
+        };
+        self.built.lock().entry(values).or_insert_with_key(build).clone()
+    }
+
+    fn model(&self, instance: &Instance) -> Result<ClusteredModel, String> {
+        if let Some(name) = instance.deviations.first() {
+            return Err(format!("there is no deviation `{name}`"));
+        }
+        let model = self.with_values(parameter_values(&self.parameters, instance)?)?;
+        if model.erased.properties != self.properties() {
+            return Err("the model must have the same properties for all parameters".to_owned());
+        }
+        Ok(model)
+    }
+}
+
+impl Entry for ActorEntry {
+    fn card(&self) -> ProtocolInfo {
+        ProtocolInfo::new(self.name, "A stateright model")
+    }
+
+    fn parameters(&self) -> Vec<Parameter> {
+        self.parameters.clone()
+    }
+
+    fn deviations(&self) -> &'static [DeviationCard] {
+        &[]
+    }
+
+    fn properties(&self) -> Vec<PropertyCard> {
+        let defaults = self.parameters.iter().map(|parameter| parameter.domain.default_value()).collect();
+        self.with_values(defaults).map(|model| model.erased.properties.clone()).unwrap_or_default()
+    }
+
+    fn assumptions(&self) -> Vec<AssumptionCard> {
+        Vec::new()
+    }
+
+    fn observables(&self) -> Vec<ObservableCard> {
+        Vec::new()
+    }
+
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+        let model = self.model(instance)?;
+        let mut roles: IndexMap<&'static str, usize> = IndexMap::new();
+        model.erased.members.iter().for_each(|member| *roles.entry(member.role).or_default() += 1);
+        Ok((model.environment.network, roles.into_iter().collect()))
+    }
+
+    fn default_faults(&self, instance: &Instance) -> Option<String> {
+        let environment = self.model(instance).ok()?.environment;
+        let mut faults = json!({});
+        if environment.loss.total.allows_any() {
+            faults["loss"] = json!(environment.loss.total);
+        }
+        if environment.crashes.total.allows_any() {
+            faults["crashes"] = json!({ "total": environment.crashes.total, "at_once": environment.crashes.at_once });
+        }
+        Some(faults.to_string())
+    }
+
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+        Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, None, reductions)?))
+    }
+
+    fn build_for(&self, names: &[String], instance: &Instance, with: Reductions) -> Result<Box<dyn Explain>, String> {
+        Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, Some(names), with)?))
+    }
+
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        real_form(&self.model(instance)?.erased, &instance.environment, properties, Reductions::NONE)
+    }
+
+    fn internals(&self) -> EntryInternals<'_> {
+        EntryInternals { compiled: self, ..EntryInternals::NONE }
+    }
+}
+
+impl CompiledCode for ActorEntry {
+    fn overflow_probe(&self) -> Option<fn() -> u8> {
+        self.overflow_probe
+    }
+
+    fn family(&self) -> Option<&'static str> {
+        None
+    }
+
+    fn cluster_builder(&self) -> Option<ClusterBuilder> {
+        None
+    }
+}

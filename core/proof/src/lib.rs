@@ -1,0 +1,10 @@
+//! The reductions, which prove properties without visiting every state. [`proof`] lists them.
+//!
+//! Any version may change anything here. Depend on the crate `quorate`, which exports what an author needs.
+
+#![allow(missing_docs, reason = "this crate is no interface for users")]
+
+pub mod proof;
+
+/// The `opt-level` of this crate.
+pub const OPT_LEVEL: &str = env!("QUORATE_OPT_LEVEL");
