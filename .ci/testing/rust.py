@@ -7,15 +7,16 @@ import subprocess
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 from . import ROOT, Refused
-from .selection import Selection, Test
+from .parts import require_known
+from .selection import PYTHON_SUITES, SUITES_OF_JOB, Selection, Test, includes
 
 # Every suite is built with the same packages, and thus with the same features, so that nothing is compiled twice.
 # These examples need the crates that they check.
-PACKAGES = ["--workspace", *(f"--exclude={name}-check" for name in ("raft-rs", "omnipaxos", "foca", "noraft"))]
-# `--lib` overrides `test = false`, and would optimise the unit tests of the core.
-TARGETS = {"rust": ["--tests"], "lib": ["--lib", "--exclude=quorate-core"], "docs": ["--doc"]}
+EXCLUDED = [f"{name}-check" for name in ("raft-rs", "omnipaxos", "foca", "noraft")]
+CORE_UNITS = ROOT / "tests/core_units/Cargo.toml"
 
 
 @dataclass(frozen=True)
@@ -44,8 +45,48 @@ def _environment() -> dict[str, str]:
     return {**os.environ, "LD_LIBRARY_PATH": libraries, "DYLD_FALLBACK_LIBRARY_PATH": libraries}
 
 
+@cache
+def _packages() -> list[dict[str, Any]]:
+    command = ["cargo", "metadata", "--no-deps", "--format-version=1"]
+    listed = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
+    if listed.returncode != 0:
+        raise Refused("cargo cannot read the workspace")
+    return [package for package in json.loads(listed.stdout)["packages"] if package["name"] not in EXCLUDED]
+
+
+def _suite_of(target: dict[str, Any], manifest: str) -> str:
+    if Path(manifest) == CORE_UNITS:
+        return "core"
+    return {"test": str(target["name"]), "bin": "examples", "example": "examples"}.get(target["kind"][0], "lib")
+
+
+def _is_untested_library(target: dict[str, Any]) -> bool:
+    return target["kind"] == ["lib"] and not target["test"]
+
+
+def _target_options(asked: str) -> list[str]:
+    """The options of `cargo test` for a suite, or for the suites of a job."""
+    if asked in ("rust", "docs"):
+        return ["--tests" if asked == "rust" else "--doc"]
+
+    targets = [(_suite_of(it, package["manifest_path"]), it) for package in _packages() for it in package["targets"]]
+    targets = [(suite, target) for suite, target in targets if target["test"]]
+    require_known("the suite", asked, sorted({"rust", "docs", *PYTHON_SUITES, *SUITES_OF_JOB, *dict(targets)}))
+
+    taken = [(suite, target) for suite, target in targets if includes(asked, suite)]
+    options = [f"--{target['kind'][0]}={target['name']}" for suite, target in taken if suite != "lib"]
+    if "lib" in dict(taken):
+        # `--lib` overrides `test = false`, and would optimise the crates of the core a second time.
+        untested = [it["name"] for it in _packages() if any(map(_is_untested_library, it["targets"]))]
+        options += ["--lib", *(f"--exclude={name}" for name in untested)]
+    if not options:
+        raise Refused(f"`{asked}` selects no test")
+    return options
+
+
 def _cargo_test(suite: str, profile: str) -> list[str]:
-    return ["cargo", "test", "--profile", profile, *PACKAGES, *TARGETS.get(suite, ["--test", suite])]
+    packages = ["--workspace", *(f"--exclude={name}" for name in EXCLUDED)]
+    return ["cargo", "test", "--profile", profile, *packages, *_target_options(suite)]
 
 
 def build(suite: str, profile: str) -> list[Binary]:
@@ -57,9 +98,7 @@ def build(suite: str, profile: str) -> list[Binary]:
     binaries = []
     for message in map(json.loads, built.stdout.splitlines()):
         if message.get("executable") and message["profile"]["test"]:
-            target = message["target"]
-            suites = {"test": target["name"], "lib": "lib", "proc-macro": "lib"}
-            binaries.append(Binary(suites.get(target["kind"][0], "rust"), Path(message["executable"])))
+            binaries.append(Binary(_suite_of(message["target"], message["manifest_path"]), Path(message["executable"])))
     return binaries
 
 

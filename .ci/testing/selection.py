@@ -16,6 +16,17 @@ LONG = "nightly::"
 ON_REQUEST = ("needs_server::", "by_hand::")
 TIERS = (LONG, *TOOLS, *ON_REQUEST)
 PYTHON_SUITES = {"python": "python/tests", "servers": "python/tests/servers"}
+SUITES_OF_JOB = {
+    "engine": ["core", "search", "reductions", "checker"],
+    "tool": ["lib", "commands", "protocol_macro"],
+    "library": ["suite", "short_forks", "own_rust", "examples"],
+}
+"""The suites in Rust, by the job of `.ci/run` that runs them. The name of a job selects all of its suites."""
+
+
+def includes(asked: str, suite: str) -> bool:
+    """Whether the first argument of `.ci/select` stands for this suite."""
+    return suite not in PYTHON_SUITES if asked == "rust" else suite in SUITES_OF_JOB.get(asked, [asked])
 
 
 @dataclass(frozen=True, order=True)
@@ -53,7 +64,7 @@ class Selection:
         return [*self.skips, *(tier for tier in tiers if not self.names_tier(tier))]
 
     def is_in_suite(self, test: Test) -> bool:
-        return test.is_rust if self.suite == "rust" else test.suite == self.suite
+        return includes(self.suite, test.suite)
 
     def takes(self, test: Test) -> bool:
         if not self.is_in_suite(test) or any(text in test.name for text in self.all_skips()):
@@ -91,7 +102,7 @@ def asked_multiple() -> str:
 def parse(words: list[str], effort: str) -> tuple[Selection, argparse.Namespace]:
     """The selection in the arguments of `.ci/select`, and its other options."""
     parser = argparse.ArgumentParser(".ci/select", description="Runs tests by name. tests/README.md lists the suites.")
-    parser.add_argument("suite", metavar="SUITE", help="rust, lib, a test target of cargo, docs, python or servers")
+    parser.add_argument("suite", metavar="SUITE", help="a suite such as core or python, a job such as engine, or rust")
     parser.add_argument("filters", metavar="FILTER", nargs="*", default=[], help="a part of a test's name")
     parser.add_argument("--skip", metavar="FILTER", action="append", default=[], help="leaves these tests out")
     parser.add_argument("--release", action="store_true", help="takes the profile `release` instead of `quick`")

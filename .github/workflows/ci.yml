@@ -1,4 +1,4 @@
-# `.ci/run` on each pull request and on `main`, and each part of `.ci/long` at night.
+# The jobs of `.ci/run` on each pull request and on `main`, and each part of `.ci/long` at night.
 name: ci
 on:
   push:
@@ -17,13 +17,40 @@ permissions:
   contents: read
 
 jobs:
-  run:
+  build:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - uses: Swatinem/rust-cache@v2
+      - run: cargo build --profile quick && .ci/select rust --list > /dev/null
+      # Cargo compiles a source again if it is newer than the build, as each file of a fresh checkout is.
+      # So the archive has the sources too, and this format keeps the fractions of their seconds.
+      - run: tar --create --zstd --format=posix --exclude=./.git --file "$RUNNER_TEMP/build.tar.zst" .
+      - uses: actions/upload-artifact@v7
+        with:
+          name: build
+          path: ${{ runner.temp }}/build.tar.zst
+          compression-level: 0
+          retention-days: 1
+
+  run:
+    needs: build
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [lint, engine, tool, library, python]
+    env:
+      # As rust-cache sets it for the build. With another value, cargo would compile again.
+      CARGO_INCREMENTAL: 0
+    steps:
+      - uses: actions/checkout@v7
+      # Clippy and the type check of tokio/ have builds of their own.
+      - if: matrix.job == 'lint'
+        uses: Swatinem/rust-cache@v2
         with:
           workspaces: |
             .
@@ -31,7 +58,14 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - run: .ci/run
+      - uses: actions/download-artifact@v8
+        with:
+          name: build
+          path: ${{ runner.temp }}
+      # The binary links users' Rust with the libraries in its build folder, by their absolute paths.
+      # All jobs have their checkout at the same path.
+      - run: tar --extract --file "$RUNNER_TEMP/build.tar.zst" && rm "$RUNNER_TEMP/build.tar.zst"
+      - run: .ci/run ${{ matrix.job }}
 
   parts:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

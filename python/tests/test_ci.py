@@ -1,10 +1,12 @@
-"""`.ci/select`, `.ci/long` and `.ci/census`, on a tiny repository with tests in both languages."""
+"""The scripts that run tests, such as `.ci/select` and `.ci/run`, on a tiny repository with tests in both languages."""
 
+import re
 import shutil
 import subprocess
 import sys
 import textwrap
 import unittest
+from collections import Counter
 
 from support import PYTHON, QUORATE, Case
 
@@ -54,6 +56,14 @@ needs = ["shared"]
 covers = ["python"]
 effort = "nightly"
 commands = ["test $QUORATE_TEST_SEED != 0; echo $QUORATE_TEST_EFFORT >> target/log"]
+"""
+WORKSPACE = """
+[workspace]
+members = ["core", "tests/core_units"]
+[package]
+name = "tiny"
+[profile.quick]
+inherits = "dev"
 """
 
 reads_toml = unittest.skipIf(sys.version_info < (3, 11), "there is no tomllib")
@@ -139,6 +149,73 @@ class Scripts(Case):
             "test_slowly is in no part",
             "slow: moved does not exist",
         )
+
+    def test_a_job_selects_its_suites_and_the_core_all_its_targets(self) -> None:
+        self.write("Cargo.toml", WORKSPACE)
+        self.write("core/Cargo.toml", '[package]\nname = "hot"\n[lib]\ntest = false\n')
+        self.write("tests/core_units/Cargo.toml", '[package]\nname = "units"\n')
+        self.write("core/src/lib.rs", 'const _: () = assert!(!cfg!(test), "the core is compiled for tests");')
+        self.write("src/main.rs", "fn main() {}\n#[test] fn recipe() {}")
+        for file in ("core_units/tests/one", "core_units/tests/two", "search"):
+            self.write(f"tests/{file}.rs", f"#[test] fn {file.split('/')[-1]}() {{}}")
+
+        for suite, tests in {
+            "core": "core one\ncore two\n",
+            "engine": "core one\ncore two\nsearch search\n",
+            "tool": "lib twin\n",
+            "library": "examples recipe\n",
+        }.items():
+            self.assertEqual(self.shell(f".ci/select {suite} --list", 0), tests)
+        self.shell(".ci/select engin", 2, "did you mean `engine`?")
+
+    @reads_toml
+    def test_the_census_finds_a_quick_test_that_only_a_long_part_runs(self) -> None:
+        self.write_minutes(slow=1, red=1, green=1)
+        self.write(".ci/run", "#!/usr/bin/env bash\n.ci/select tool\n.ci/select python\n")
+        self.shell(".ci/census", 0)
+
+        self.write("tests/stray.rs", "#[test] fn twin() {}")
+        self.assertNotIn("in no part", self.shell(".ci/census", 1, "stray twin is in no job"))
+
+    def replace_steps(self) -> None:
+        """Leaves the real `.ci/run` and `.ci/test`. Each step only logs its command, and fails if that is `$RED`."""
+        shutil.copy(PYTHON.parent / ".ci/run", self.folder / ".ci")
+        (self.folder / "tokio").mkdir()
+        step = f'#!/bin/sh\necho "${{0##*/}}" "$@" >> "{self.log}"\ntest "${{0##*/}} $1" != "${{RED:-}}"\n'
+        for name in ("async", "census", "explorer", "manual", "python", "select", "servers", "tools"):
+            self.write(f".ci/{name}", step)
+        for file in ("tests/viewers/run", "target/bin/cargo", "target/quick/quorate"):
+            self.write(file, step).chmod(0o755)
+
+    def steps(self, command: str) -> Counter[str]:
+        """What the command runs, without the steps that only install or build."""
+        self.log.write_text("")
+        self.shell(command, 0)
+        lines = re.sub(r" /\S+/quorate$", "", self.log.read_text(), flags=re.MULTILINE).splitlines()
+        return Counter(it for it in lines if not re.match("tools|servers|cargo build|select rust --list", it))
+
+    def test_the_jobs_of_the_workflow_have_each_step_of_a_whole_run_once(self) -> None:
+        self.replace_steps()
+        jobs = re.findall(r"job: \[(.+)\]", (PYTHON.parent / ".github/workflows/ci.yml").read_text())[0].split(", ")
+
+        whole = self.steps(".ci/run")
+        self.assertEqual(sum((self.steps(f".ci/run {job}") for job in jobs), Counter()), whole)
+        # Two workspaces are formatted.
+        self.assertEqual([it for it in whole if whole[it] > 1], ["cargo fmt --all -- --check"])
+        self.assertLess(self.steps(".ci/test"), whole)
+        self.assertEqual(self.steps(".ci/test tool"), {"select docs": 1, "select tool": 1})
+
+        for command in (".ci/run lnt", ".ci/run ''", ".ci/run lint tool", ".ci/run 'lint engine'", ".ci/test lint"):
+            self.shell(command, 2, "usage:")
+
+    def test_a_step_that_fails_in_the_background_fails_the_run(self) -> None:
+        self.replace_steps()
+        for step in ("cargo build", "select servers", "select python", "quorate check"):
+            self.shell(f"RED='{step}' .ci/run", 1)
+
+        self.log.write_text("")
+        self.shell("RED='select engine' .ci/test", 1, "FAILED, in: engine\n")
+        self.assertIn("select library", self.log.read_text())
 
     @reads_toml
     def test_the_census_enforces_each_limit_on_the_minutes(self) -> None:
