@@ -22,12 +22,12 @@ pub mod short;
 ///
 /// A *catalogue* is a slice of entries, such as `&[entry::<Counter>(), entry::<Lock>()]`. The macro `main!` writes it for you.
 pub mod cluster {
-    pub use quorate_cluster::cluster::{DynamicEntry, Entry, entry};
+    pub use quorate_cluster::cluster::{BuildError, DynamicEntry, Entry, entry};
 }
 
 /// What a property says about a run: its evidence, and the fairness that it assumes.
 pub mod system {
-    pub use quorate_system::system::{Evidence, FairClass, Fairness, Level, Linearization, Payload, Value};
+    pub use quorate_system::system::{Evidence, FairClass, Fairness, Level, Linearization, Payload, Value, ValueError};
 
     /// Shows a value in a counterexample differently from how a trace stores it.
     pub mod words {

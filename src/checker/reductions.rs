@@ -46,7 +46,8 @@ pub(super) fn decide(
     let settings = Settings { threads: monitor.options().threads, stop_when, paths: Paths::All, ..Settings::default() };
     let searches = Searches::new(&entry, &instance).accepting(accepted);
     #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
-    let answer = answer(&Question::new(searches, &*system, &settings), &Limited(monitor))?;
+    let answer =
+        answer(&Question::new(searches, &*system, &settings), &Limited(monitor)).map_err(|error| error.to_string())?;
     let decisions = answer.decided().decisions();
     let actions = |ix: usize| {
         let path = decisions.findings()[ix].as_ref()?.path.as_ref()?;

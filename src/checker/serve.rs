@@ -4,7 +4,7 @@ use std::io::{self, Write as _};
 use std::net::{TcpListener, ToSocketAddrs};
 use std::sync::atomic::AtomicBool;
 
-use quorate_core::cluster::{AssumptionCard, Entry, Instance, Roles};
+use quorate_core::cluster::{AssumptionCard, BuildError, Entry, Instance, Roles};
 use quorate_core::foreign::{CheckFailure, Checkable, Route};
 use quorate_core::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use quorate_core::system::{Explain, ObservableCard, PropertyCard};
@@ -78,16 +78,16 @@ impl<M: Checkable> Entry for Listed<'_, M> {
         Vec::new()
     }
 
-    fn shape(&self, _: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, _: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         Ok((instance(self.0).environment.network, Roles::new()))
     }
 
-    fn build_reduced(&self, wanted: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, wanted: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         // The home page knows only the network.
         let own = instance(self.0).environment;
         let of_home = Environment { network: own.network, ..Environment::default() };
         if ![own, of_home].contains(&wanted.environment) || reductions != Reductions::NONE {
-            return Err("a stateright model sets its network and its faults in its code".to_owned());
+            return Err(BuildError::Unsupported("a stateright model sets its network and its faults in its code"));
         }
         Ok(self.0.replay(None).into_system())
     }

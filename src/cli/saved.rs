@@ -195,7 +195,7 @@ impl Saved {
 }
 
 fn build(session: &Session<'_>, instance: &Instance) -> Result<Box<dyn Explain>, String> {
-    session.workspace().protocol(&instance.protocol).map_err(|error| error.to_string())?.build(instance)
+    Ok(session.workspace().protocol(&instance.protocol).map_err(|error| error.to_string())?.build(instance)?)
 }
 
 /// Checks that all steps of a code are possible, and returns its system and its path.

@@ -107,7 +107,7 @@ pub(crate) fn serve(session: &Session<'_>, progress: &dyn Progress, streams: &mu
         interrupted.store(true, Ordering::Relaxed);
     });
     let entry = session.workspace().protocol(&check.instance.protocol)?;
-    let system = entry.build(&check.instance);
+    let system = entry.build(&check.instance).map_err(String::from);
     let answer: Answer = system
         .and_then(|system| Ok(Tally::of(&take_walks(&check, entry, system, &settings, progress)?.1)))
         .map_err(NotWalked::Rejected);

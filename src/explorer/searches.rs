@@ -453,7 +453,7 @@ impl Search {
                 .question(auto::Searches::new(entry, &check.instance).by(method), &*system, &settings)
                 .after(&start);
             #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
-            let answer = answer(&question, &Reporter { search: self, stopping })?;
+            let answer = answer(&question, &Reporter { search: self, stopping }).map_err(|error| error.to_string())?;
             let of_answer = answer.caveats().to_vec();
             let (verdicts, environments) = answer.into_parts();
 

@@ -22,5 +22,5 @@ pub mod foreign {
 
 /// Replays a counterexample in a test.
 pub mod trace {
-    pub use quorate_core::trace::confirm;
+    pub use quorate_core::trace::{CodeError, ConfirmError, confirm};
 }

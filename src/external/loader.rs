@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use quorate_core::cluster::DynamicEntry;
+use quorate_core::cluster::{BuildError, DynamicEntry};
 
 use super::launch::Launcher;
 use super::process::Limits;
@@ -80,7 +80,7 @@ impl Model {
     ///
     /// # Errors
     /// If the model cannot be started, fails, or has an invalid description.
-    pub fn entry(&self) -> Result<DynamicEntry, String> {
+    pub fn entry(&self) -> Result<DynamicEntry, BuildError> {
         DynamicEntry::new(self.0.launcher().name(), Arc::clone(&self.0) as _)
     }
 

@@ -198,7 +198,8 @@ impl Pool {
     }
 
     fn parse(&self, line: &[u8]) -> Result<Term, Refusal> {
-        let answer = std::str::from_utf8(line).map_err(|error| error.to_string()).and_then(Term::from_json);
+        let answer =
+            std::str::from_utf8(line).map_err(|error| error.to_string()).and_then(|text| Ok(Term::from_json(text)?));
         answer.map_err(|problem| self.misbehaved(&invalid(line, &problem)))
     }
 }

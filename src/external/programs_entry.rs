@@ -1,6 +1,6 @@
 //! The checks of programs in a spec, in a catalogue.
 
-use quorate_core::cluster::{AssumptionCard, DynamicEntry, Entry, Instance, Roles};
+use quorate_core::cluster::{AssumptionCard, BuildError, DynamicEntry, Entry, Instance, Roles};
 use quorate_core::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use quorate_core::system::{Explain, ObservableCard, PropertyCard};
 
@@ -49,14 +49,14 @@ impl Entry for ProgramsEntry {
         Vec::new()
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         self.model.shape(instance)
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         // The server and all clients are one node of the search.
         if instance.environment != Environment::default() || !reductions.is_none() {
-            return Err(format!("programs have only the faults and the ticks of their check in {}", self.spec));
+            return Err(BuildError::FixedEnvironment { spec: self.spec.to_string() });
         }
         self.model.build(instance)
     }

@@ -171,7 +171,7 @@ impl Program {
         }
         let description = Description::from_json(&model.to_string());
         let description =
-            description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
+            description.map_err(|error| format!("invalid model: {}", visible(without_position(&error.to_string()))))?;
         let offers = |key: &str| answer[key] == true;
         if offers("prints") {
             printing::expect_from_python();

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use quorate_core::cluster::{AnyCluster, AssumptionCard, Entry, EntryInternals, HANDLERS_BEHAVE, Instance, Roles};
+use quorate_core::cluster::{
+    AnyCluster, AssumptionCard, BuildError, Entry, EntryInternals, HANDLERS_BEHAVE, Instance, Roles,
+};
 use quorate_core::model::{DeviationCard, LogInvariant, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use quorate_core::system::{Explain, ObservableCard, PropertyCard};
 use serde::{Deserialize, Serialize};
@@ -251,7 +253,7 @@ impl Entry for SelectedProperties<'_> {
         self.entry.default_faults(instance)
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         self.entry.shape(instance)
     }
 
@@ -259,16 +261,16 @@ impl Entry for SelectedProperties<'_> {
         self.entry.log_invariants()
     }
 
-    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
         let shared = self.names.iter().filter(|name| properties.is_none_or(|wanted| wanted.contains(name)));
         self.entry.build_cluster(Some(&Vec::from_iter(shared.cloned())), instance)
     }
 
-    fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, String> {
+    fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, BuildError> {
         self.build_reduced(instance, Reductions::NONE)
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         self.entry.build_for(&self.names, instance, reductions)
     }
 
@@ -277,7 +279,7 @@ impl Entry for SelectedProperties<'_> {
         properties: &[String],
         instance: &Instance,
         reductions: Reductions,
-    ) -> Result<Box<dyn Explain>, String> {
+    ) -> Result<Box<dyn Explain>, BuildError> {
         let shared = self.names.iter().filter(|name| properties.contains(name));
         self.entry.build_for(&Vec::from_iter(shared.cloned()), instance, reductions)
     }

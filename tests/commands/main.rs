@@ -4,6 +4,7 @@
 //! | module | tests |
 //! |---|---|
 //! | `cli` | the command line, run in this process |
+//! | `crates` | which crates an edit compiles again, and their size |
 //! | `diary` | a protocol of one page, with a disk and calls |
 //! | `dice` | tiny protocols that are drawn from seeds |
 //! | `errand` | a protocol of one page, for tests about verdicts |
@@ -12,6 +13,7 @@
 //! | `imports` | import cycles |
 //! | `manifests` | spec parsing and its error messages |
 //! | `schema` | validation against JSON Schema and XML Schema |
+//! | `string_errors` | the number of `Result<_, String>` |
 //! | `structure` | the size of folders, and where types have their methods |
 //! | `turnstile` | a protocol of one page, for tests that need one |
 
@@ -19,6 +21,7 @@
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
 
 mod cli;
+mod crates;
 mod diary;
 mod dice;
 mod errand;
@@ -32,5 +35,6 @@ mod manifests;
 mod released;
 mod runs;
 mod schema;
+mod string_errors;
 mod structure;
 mod turnstile;

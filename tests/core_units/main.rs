@@ -31,6 +31,8 @@ pub mod memory;
 pub mod nearest;
 #[path = "../../core/system/src/parallel.rs"]
 pub mod parallel;
+#[path = "../../core/system/src/public_error.rs"]
+mod public_error;
 #[path = "../../core/system/src/refusal.rs"]
 pub mod refusal;
 #[path = "../../core/system/src/rng.rs"]
@@ -60,6 +62,8 @@ pub mod cluster;
 pub mod debug_text;
 #[path = "../../core/cluster/src/dynamic/mod.rs"]
 pub mod dynamic;
+#[path = "../../core/cluster/src/error.rs"]
+mod error;
 #[path = "../../core/cluster/src/machine/mod.rs"]
 pub mod machine;
 #[path = "../../core/cluster/src/model/mod.rs"]

@@ -41,7 +41,7 @@ pub fn explore_by(
 }
 
 fn decisions_of(question: &Question<'_>, progress: &dyn Progress) -> Result<Decisions, String> {
-    Ok(answer(question, progress)?.decided().decisions().clone())
+    Ok(answer(question, progress).map_err(|error| error.to_string())?.decided().decisions().clone())
 }
 
 /// Takes random walks.

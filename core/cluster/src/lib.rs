@@ -12,6 +12,7 @@ pub mod behaviour;
 pub mod cluster;
 pub mod debug_text;
 pub mod dynamic;
+mod error;
 #[warn(missing_docs)]
 pub mod machine;
 #[warn(missing_docs)]

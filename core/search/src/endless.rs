@@ -113,16 +113,44 @@ impl Ending {
     }
 }
 
+/// Why a path does not end as it claims, or does not violate its property. Steps count from 1.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum EndingError {
+    #[error("the result is not reproduced")]
+    NotReproduced,
+    #[error("the property's trigger never holds")]
+    NoTrigger,
+    #[error("the goal holds at the start")]
+    GoalAtStart,
+    #[error("the goal holds after step {step}")]
+    GoalAfter { step: usize },
+    #[error("they do not lead back to where step {step} begins")]
+    OpenLoop { step: usize },
+    #[error("the loop is not fair: {what} is possible throughout")]
+    WeaklyUnfair { what: String },
+    #[error("the loop is not fair: {what} is possible infinitely often")]
+    StronglyUnfair { what: String },
+    #[error("the run does not end there: {step} is possible")]
+    StepPossible { step: String },
+    #[error("the run does not end there: it continues outside the explored states")]
+    Escapes,
+    /// The last state is no trap, for the reason that [`search_trap`] gives.
+    #[error("{0}")]
+    NoTrap(&'static str),
+    #[error("more than {states_max} states are reachable from there; run the check again")]
+    LargeTrap { states_max: usize },
+}
+
 /// How the run continues after `path`.
 ///
 /// # Errors
 /// If the ending of `path` is invalid. The message says why.
-pub fn ending(system: &dyn Explain, path: &Path) -> Result<Option<Ending>, String> {
+pub fn ending(system: &dyn Explain, path: &Path) -> Result<Option<Ending>, EndingError> {
     match path.ending {
         engine::Ending::Found => Ok(None),
         engine::Ending::Loop { from, fairness } => {
             if path.states.get(from) != path.states.last() {
-                return Err(format!("they do not lead back to where step {} begins", from + 1));
+                return Err(EndingError::OpenLoop { step: from + 1 });
             }
             Ok(Some(Ending::Loop { from, fairness, kept: kept(system, path, from, fairness)? }))
         }
@@ -135,28 +163,28 @@ pub fn ending(system: &dyn Explain, path: &Path) -> Result<Option<Ending>, Strin
 ///
 /// # Errors
 /// If the run has no finding. The message says where the goal holds.
-pub fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<Evidence, String> {
+pub fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<Evidence, EndingError> {
     let found = |at: usize| system.evidence(&path.states[at], property_ix);
     let last = path.states.len() - 1;
-    let nothing = || "the result is not reproduced".to_owned();
+
     let here = match path.ending {
         engine::Ending::Found => {
             let before = last.checked_sub(1).map(|before| &path.states[before]);
             let of_step = before.and_then(|before| {
                 system.report_internals().steps.step_evidence(before, &path.states[last], property_ix)
             });
-            return of_step.or_else(|| found(last)).ok_or_else(nothing);
+            return of_step.or_else(|| found(last)).ok_or(EndingError::NotReproduced);
         }
         engine::Ending::Loop { from, .. } => from,
         engine::Ending::Stop { .. } | engine::Ending::Trap => last,
     };
     let since = match system.properties()[property_ix].kind {
-        PropertyKind::EventuallyAlways => return (here..=last).find_map(found).ok_or_else(nothing),
+        PropertyKind::EventuallyAlways => return (here..=last).find_map(found).ok_or(EndingError::NotReproduced),
         PropertyKind::Eventually => 0,
         PropertyKind::LeadsTo => {
             let open = PropertySet::EMPTY.with(property_ix);
             let asked = |at: &usize| !system.internals().conditions.asks(&path.states[*at], open).is_empty();
-            (0..=here).rev().find(asked).ok_or("the property's trigger never holds")?
+            (0..=here).rev().find(asked).ok_or(EndingError::NoTrigger)?
         }
         PropertyKind::Always
         | PropertyKind::Sometimes
@@ -165,9 +193,9 @@ pub fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) -> Result
         | PropertyKind::AlwaysPossible => here,
     };
     match (since..=last).find(|at| found(*at).is_none()) {
-        Some(0) => Err("the goal holds at the start".to_owned()),
-        Some(at) => Err(format!("the goal holds after step {at}")),
-        None => found(here).ok_or_else(nothing),
+        Some(0) => Err(EndingError::GoalAtStart),
+        Some(at) => Err(EndingError::GoalAfter { step: at }),
+        None => found(here).ok_or(EndingError::NotReproduced),
     }
 }
 
@@ -175,7 +203,7 @@ pub fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) -> Result
 ///
 /// # Errors
 /// If the goal is reachable, or the search cannot decide.
-pub fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<(), String> {
+pub fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<(), EndingError> {
     if path.ending != engine::Ending::Trap {
         return Ok(());
     }
@@ -183,10 +211,15 @@ pub fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<
 }
 
 /// Like [`trapped`], for one state and with a limit on the states after it.
-pub fn confirm_trap(system: &dyn Explain, start: &[Word], property_ix: usize, states_max: usize) -> Result<(), String> {
+pub fn confirm_trap(
+    system: &dyn Explain,
+    start: &[Word],
+    property_ix: usize,
+    states_max: usize,
+) -> Result<(), EndingError> {
     match search_trap(system, start, property_ix, |count| count <= states_max) {
-        Ended::Found(result) => result.map_err(str::to_owned),
-        Ended::Limit => Err(format!("more than {states_max} states are reachable from there; run the check again")),
+        Ended::Found(result) => result.map_err(EndingError::NoTrap),
+        Ended::Limit => Err(EndingError::LargeTrap { states_max }),
         Ended::Exhausted => Ok(()),
     }
 }
@@ -270,7 +303,7 @@ pub fn settled_under(
     loops.chain([others]).map(|ending| Path { ending, ..path.clone() }).find(fits)
 }
 
-fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending, String> {
+fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending, EndingError> {
     let here = path.states.last().expect("a path has at least one state");
     let mut successors = Successors::default();
     system.successors(here, &mut successors);
@@ -282,15 +315,13 @@ fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending,
         return Ok(Ending::Stop { fairness, possible: possible.into_iter().map(|(action, _)| action).collect() });
     }
     Err(match possible.iter().find(|(_, (_, kind))| fairness.of_kind(*kind) > Level::Nothing) {
-        Some((_, (index, _))) => {
-            format!("the run does not end there: {} is possible", for_readers(system, here, *index))
-        }
-        None => "the run does not end there: it continues outside the explored states".to_owned(),
+        Some((_, (index, _))) => EndingError::StepPossible { step: for_readers(system, here, *index).to_string() },
+        None => EndingError::Escapes,
     })
 }
 
 /// Explains why the loop that starts at state `from` is fair to each instance enabled on it.
-fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> Result<Vec<Kept>, String> {
+fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> Result<Vec<Kept>, EndingError> {
     let is_idle = path.states[from..].iter().all(|state| system.internals().idling.is_idle(&path.states[from], state));
     let fairness = if is_idle { fairness.while_idle() } else { fairness };
     let of_state = |at: usize| {
@@ -323,14 +354,14 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
         let (what, how) = match (first_taken.get(&instance), disabled) {
             (Some(at), _) => (what, How::Taken { step: at + 1 }),
             (_, Some(_)) if level == Level::Strong => {
-                return Err(format!("the loop is not fair: {what} is possible infinitely often"));
+                return Err(EndingError::StronglyUnfair { what });
             }
             // The event that sets it again is no step of the loop.
             (_, Some((_, it))) if it.is_postponed(instance) => continue,
             (_, Some((at, _))) => (what, How::Impossible { after: *at }),
             (None, None) => match renewed() {
                 Some((at, _)) => (format!("the renewal of {what}"), How::Taken { step: at + 1 }),
-                None => return Err(format!("the loop is not fair: {what} is possible throughout")),
+                None => return Err(EndingError::WeaklyUnfair { what }),
             },
         };
         kept.push(Kept { class, level, what, how });

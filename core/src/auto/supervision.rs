@@ -233,7 +233,7 @@ impl SubsystemSupervisor<'_, '_> {
                 Err(StopReason::Memory)
             }
             Err(reason) => {
-                self.run.standing.refused = Some(reason);
+                self.run.standing.refused = Some(reason.to_string());
                 Err(StopReason::Refused)
             }
         }

@@ -33,6 +33,7 @@
 mod assumptions;
 mod bounds;
 mod declarations;
+mod error;
 mod further;
 mod initial;
 mod inquiry;
@@ -54,6 +55,7 @@ use quorate_search::engine::Progress;
 use quorate_system::system::caveats::{Caveat, Kind, Subject};
 use quorate_system::system::{Explain, PropertySet};
 
+pub use self::error::AnswerError;
 use self::further::Searcher;
 use self::inquiry::Inquiry;
 pub use self::question::Question;
@@ -67,7 +69,7 @@ pub use self::verdicts::{Answer, Environments, Verdicts};
 /// # Errors
 /// If the search does not apply, a checkpoint or the disk cannot be used, the start is no run of the system, no run
 /// fits the scenario, or the model depends on the order of a hash map.
-pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, String> {
+pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, AnswerError> {
     let settings = subjects::settings_of_first(question);
     let started = std::time::Instant::now();
     let mut answer = settle_after(question, progress, &question.under(&settings))?;
@@ -80,15 +82,15 @@ pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer
     let repeat = |repeated: &Question<'_>| self::answer(repeated, progress).ok();
     withheld::judge(question, &repeat, started, &mut answer);
 
-    match &answer.misfit {
-        Some(misfit) => Err(misfit.to_string()),
+    match answer.misfit.take() {
+        Some(misfit) => Err(misfit.into()),
         None => Ok(answer),
     }
 }
 
 /// Runs the search that `first` asks for, and settles its verdicts for the subject that the question's system has. Only
 /// that search can fail.
-fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Question<'_>) -> Result<Answer, String> {
+fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Question<'_>) -> Result<Answer, AnswerError> {
     let searcher = Searcher::new(question, progress);
     let mut decided = first.search(progress)?;
     seeds::require_same_results(question, decided.decisions())?;

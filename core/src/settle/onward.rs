@@ -14,7 +14,7 @@
 use quorate_search::engine::{Decisions, Ending, Path};
 use quorate_system::system::{
     Action, Evidence, Explain, PathConfirmation, PropertyCard, PropertyConditions, PropertyKind, PropertySet,
-    ReportInternals, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    ReportInternals, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Unsound, Vacuity, Word,
 };
 
 use super::start::Start;
@@ -139,7 +139,7 @@ impl PropertyConditions for Onward<'_> {
 
 impl PathConfirmation for Onward<'_> {
     /// Live nodes begin in the initial state, so they must take the start too.
-    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), Unsound> {
         let whole = self.joined(states, steps);
         self.system.internals().paths.confirm_path(&whole.states, &whole.steps)
     }

@@ -20,9 +20,10 @@ use quorate_logs::logs::{Scenario, search_along};
 use quorate_search::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
 use quorate_system::system::{Explain, PropertySet, TransitionSystem};
 
+use super::error::AnswerError;
 use super::onward::Onward;
 use super::start::Start;
-use crate::auto::{Accepted, Decided, Searches};
+use crate::auto::{Accepted, DecideError, Decided, Searches};
 
 /// Asks for the verdicts of all properties of a system.
 #[derive(Clone, Copy)]
@@ -166,16 +167,15 @@ impl<'a> Question<'a> {
     }
 
     /// Runs the first search, from the start if there is one. Its paths begin in an initial state in either case.
-    pub(super) fn search(&self, progress: &dyn Progress) -> Result<Decided, String> {
+    pub(super) fn search(&self, progress: &dyn Progress) -> Result<Decided, AnswerError> {
         if let Some(scenario) = self.scenario {
             let decisions = search_along(scenario, self.cluster_like(self.system), self.settings, progress);
-            return decisions.map(Decided::from).map_err(|error| error.to_string());
+            return Ok(decisions?.into());
         }
-        let Some(start) = self.start else { return self.search_by(self.searches, self.system, progress) };
+        let Some(start) = self.start else { return Ok(self.search_by(self.searches, self.system, progress)?) };
 
         // The start was taken in this very model, so only code that is not deterministic can lack a step.
-        let onward =
-            Onward::new(self.system, start).ok_or("the protocol's code behaves differently in a second replay")?;
+        let onward = Onward::new(self.system, start).ok_or(AnswerError::StartIsNoRun)?;
 
         // A reduction searches all runs of the instance. So its proofs apply after the start, but its findings do not.
         let mut decided = self.search_by(self.searches.map(Searches::of_some_runs), &onward, progress)?;
@@ -189,11 +189,11 @@ impl<'a> Question<'a> {
         searches: Option<Searches<'_>>,
         system: &dyn Explain,
         progress: &dyn Progress,
-    ) -> Result<Decided, String> {
+    ) -> Result<Decided, DecideError> {
         let Self { settings, checkpoints, resources, .. } = *self;
         match searches {
             Some(searches) => searches.decide_with(system, settings, progress, checkpoints, resources),
-            None => decide_with(system, settings, progress, checkpoints, resources, None).map(Decided::from),
+            None => Ok(decide_with(system, settings, progress, checkpoints, resources, None)?.into()),
         }
     }
 }

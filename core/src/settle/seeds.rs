@@ -10,6 +10,7 @@ use quorate_search::engine::{Decisions, Ended, Limits, Paths, Settings, Silent, 
 use quorate_system::hash_maps::Repeats;
 use quorate_system::system::built_in_ix;
 
+use super::error::AnswerError;
 use super::question::Question;
 
 /// A tie of two entries survives so many searches with a chance of one in eight million.
@@ -30,7 +31,7 @@ struct Summary {
 ///
 /// # Errors
 /// If two of the searches differ.
-pub(super) fn require_same_results(question: &Question<'_>, first: &Decisions) -> Result<(), String> {
+pub(super) fn require_same_results(question: &Question<'_>, first: &Decisions) -> Result<(), AnswerError> {
     let may_keep_maps = question.system.internals().repeats.is_some_and(Repeats::may_keep_maps);
     // Code that has failed has a run of its own, which says more.
     if !may_keep_maps || first.findings()[built_in_ix(question.system.properties())].is_some() {
@@ -39,11 +40,7 @@ pub(super) fn require_same_results(question: &Question<'_>, first: &Decisions) -
 
     let mut summaries = (0..SEARCH_COUNT).map_while(|_| search_with_new_seeds(question));
     match summaries.next() {
-        Some(one) if summaries.any(|other| other != one) => Err(
-            "two searches of the model give two results: its code depends on the order of a hash map or a hash set. Use \
-             a `BTreeMap` or a `BTreeSet`"
-                .to_owned(),
-        ),
+        Some(one) if summaries.any(|other| other != one) => Err(AnswerError::DependsOnHashOrder),
         _ => Ok(()),
     }
 }

@@ -14,6 +14,7 @@ pub mod hash_maps;
 pub mod memory;
 pub mod nearest;
 pub mod parallel;
+mod public_error;
 pub mod refusal;
 pub mod rng;
 pub mod running;

@@ -5,7 +5,7 @@ use quorate::__private::testing::{CheckRequest, Expected, Failure, RunOptions, S
 use quorate::cluster::Entry;
 use quorate::exit::Exit;
 use quorate::model::{DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use quorate_core::cluster::{AssumptionCard, Instance, Roles};
+use quorate_core::cluster::{AssumptionCard, BuildError, Instance, Roles};
 use quorate_core::engine::{Paths, Silent, StopWhen};
 use quorate_core::system::{Explain, ObservableCard, PropertyCard, PropertySet};
 use quorate_models::CATALOGUE;
@@ -44,11 +44,11 @@ impl Entry for Mutant<'_> {
         self.original.observables()
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         self.original.shape(instance)
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         let mut instance = instance.clone();
         (self.change)(&mut instance.deviations, self.deviation);
         self.original.build_reduced(&instance, reductions)

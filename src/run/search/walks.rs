@@ -101,7 +101,7 @@ pub fn walk_check(
 ) -> Result<WalkResult, String> {
     let system = match entry.build(&check.instance) {
         Ok(system) => system,
-        Err(sentence) => return Ok(WalkResult::failed(check, NotWalked::Rejected(sentence))),
+        Err(error) => return Ok(WalkResult::failed(check, NotWalked::Rejected(error.to_string()))),
     };
     let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
     let settings = WalkSettings { quantities: read, ..settings.clone() };
@@ -168,8 +168,10 @@ pub(crate) fn conclude_walks(
     let mut caveats = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
     caveats.extend(missing_runs(system, &check.instance));
     let found = report_violations(system, &simulation, &check.instance, reporting);
-    if let Some(sentence) =
-        found.iter().find_map(|(_, path)| system.internals().paths.confirm_path(&path.states, &path.steps).err())
+    if let Some(sentence) = found
+        .iter()
+        .find_map(|(_, path)| system.internals().paths.confirm_path(&path.states, &path.steps).err())
+        .map(|unsound| unsound.to_string())
     {
         return WalkResult::failed(check, NotWalked::Rejected(sentence));
     }

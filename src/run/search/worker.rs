@@ -36,5 +36,5 @@ pub(crate) fn build(catalogue: &[&dyn Entry], job: &str) -> Result<Box<dyn Expla
             instance.protocol
         ));
     }
-    SelectedProperties::new(entry, properties).build_reduced(&instance, reductions)
+    Ok(SelectedProperties::new(entry, properties).build_reduced(&instance, reductions)?)
 }

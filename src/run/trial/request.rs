@@ -274,7 +274,7 @@ impl<'a> Trial<'a> {
             Some(properties) => self.entry.build_for(properties, instance, *reductions),
             None => self.entry.build_reduced(instance, *reductions),
         });
-        built?.map_err(Unknown::Rejected)
+        built?.map_err(|error| Unknown::Rejected(error.to_string()))
     }
 
     /// Runs a search of its own kind, which asks the meter before each step, and keeps to the limits.

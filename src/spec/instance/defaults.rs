@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
-use quorate_core::cluster::{Entry, EntryInternals, Instance, Roles};
+use quorate_core::cluster::{BuildError, Entry, EntryInternals, Instance, Roles};
 use quorate_core::model::{Defaults, Environment, NetworkKind, ParamValue, Time};
 
 use super::environment::given_faults;
@@ -30,7 +30,7 @@ pub(crate) struct ModelDefaults {
 pub(in crate::spec) enum NoDefaults {
     /// The model refuses them, for this reason.
     #[error("{0}")]
-    Refused(String),
+    Refused(BuildError),
     /// Its own table of faults has a mistake.
     #[error("{}; {}", .0.wrong, .0.expected)]
     WrongFaults(Mistake),

@@ -69,6 +69,7 @@ pub(crate) use self::tagged_calls::{AbandonedCalls, CallMessage, TaggedCalls};
 pub(crate) use self::typed::Erase;
 pub(crate) use self::views::LeafOptions;
 pub(crate) use self::views::{NodeView, Pending, StepView, View, WorldView};
+use crate::error::BuildError;
 use crate::model::Environment;
 
 /// A protocol's code with its types erased to numbers.
@@ -172,7 +173,7 @@ impl Erased {
         mut self,
         assumed: &[String],
         properties: Option<&[String]>,
-    ) -> Result<Arc<dyn Behaviour>, String> {
+    ) -> Result<Arc<dyn Behaviour>, BuildError> {
         *self.0.outline_mut() = self.outline([assumed, &[]], properties, 0)?;
         Ok(self.0.into())
     }
@@ -185,7 +186,7 @@ impl Erased {
         mut self,
         environment: &Environment,
         properties: Option<&[String]>,
-    ) -> Result<Arc<dyn Behaviour>, String> {
+    ) -> Result<Arc<dyn Behaviour>, BuildError> {
         let subject = environment.interpretation.subject;
         *self.0.outline_mut() =
             self.outline([&environment.assume, &environment.tested_assumptions], properties, subject)?;
@@ -196,7 +197,7 @@ impl Erased {
     ///
     /// # Errors
     /// As [`select`](Self::select).
-    pub(crate) fn steps_only(mut self, assumed: &[String]) -> Result<Arc<dyn Behaviour>, String> {
+    pub(crate) fn steps_only(mut self, assumed: &[String]) -> Result<Arc<dyn Behaviour>, BuildError> {
         *self.0.outline_mut() =
             Outline { skips_observer: assumed.is_empty(), ..self.outline([assumed, &[]], Some(&[]), 0)? };
         Ok(self.0.into())
@@ -208,7 +209,7 @@ impl Erased {
         assumptions: [&[String]; 2],
         properties: Option<&[String]>,
         subject: usize,
-    ) -> Result<Outline, String> {
+    ) -> Result<Outline, BuildError> {
         let mut declarations = Vec::new();
         self.0.declare(&mut |declaration| declarations.push(declaration));
 

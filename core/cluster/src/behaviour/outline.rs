@@ -3,6 +3,7 @@
 use quorate_system::system::{Mark, ObservableCard, PropertyCard, PropertyKind};
 use stateright::actor::Id;
 
+use crate::error::BuildError;
 use crate::model::{Countdown, Reductions};
 
 /// What a condition reads.
@@ -214,7 +215,7 @@ impl Outline {
         [assumed, tested]: [&[String]; 2],
         wanted: Option<&[String]>,
         subject: usize,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BuildError> {
         let mut outline = Self::default();
         let mut properties = Vec::new();
         let mut first_subject_count = None;
@@ -284,9 +285,11 @@ impl Outline {
             outline.properties.push(card.clone());
             outline.add_condition(Source::Property(ix), condition);
         }
+        let names = Vec::from_iter(assumptions.iter().map(|(name, ..)| *name));
+        let unknown = |name: &str| BuildError::unknown("assumption", name, names.iter().copied());
         for name in tested.iter().filter(|name| wanted.is_none_or(|wanted| wanted.contains(name))) {
             let ix = assumptions.iter().position(|(known, ..)| known == name);
-            let ix = ix.ok_or_else(|| format!("there is no assumption `{name}`"))?;
+            let ix = ix.ok_or_else(|| unknown(name))?;
             let (name, about, condition, _) = assumptions[ix];
             outline.properties.push(PropertyCard::new(name, PropertyKind::Always, about));
             outline.subject_counts.push(1);
@@ -305,7 +308,7 @@ impl Outline {
             }
         }
         match assumed.iter().find(|name| !outline.assumptions.contains(&name.as_str())) {
-            Some(unknown) => Err(format!("there is no assumption `{unknown}`")),
+            Some(name) => Err(unknown(name)),
             None => Ok(outline),
         }
     }

@@ -9,6 +9,7 @@ use quorate_system::system::{PropertyKind, Successors, TransitionSystem, Word};
 
 use super::any::AnyCluster;
 use crate::behaviour::actors::{ActorBehaviour, BOUNDARY, ErasedModel, Trial};
+use crate::error::BuildError;
 use crate::model::{Environment, Reductions};
 
 /// The size of the test before a proof: the first states in breadth, and then walks.
@@ -24,7 +25,7 @@ pub fn real_form(
     environment: &Environment,
     properties: Option<&[String]>,
     reductions: Reductions,
-) -> Result<AnyCluster, String> {
+) -> Result<AnyCluster, BuildError> {
     let assumed = [environment.assume.clone(), vec![BOUNDARY.to_owned()]].concat();
     let behaviour = ActorBehaviour::erased(model, environment.network, None).select(&assumed, properties)?;
     let cluster = AnyCluster::new(behaviour, environment, reductions, None)?;

@@ -15,6 +15,7 @@ use super::verify::{PassedOrbits, Twins};
 use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::behaviour::actors::ActorBehaviour;
+use crate::error::BuildError;
 use crate::model::{Edition, Environment, NetworkKind, Reductions};
 
 /// Builds the cluster of the same instance and properties in another environment, without reductions.
@@ -55,7 +56,7 @@ impl AnyCluster {
         environment: &Environment,
         reductions: Reductions,
         tracked: Option<Messages>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BuildError> {
         let merged = Merged::as_declared(behaviour.outline(), reductions)?;
         let rules = Rules::new(behaviour.outline(), environment, merged, tracked)?;
         Self::with_rules(behaviour, rules)
@@ -70,16 +71,18 @@ impl AnyCluster {
         environment: &Environment,
         merged: Merged,
         tracked: Option<Messages>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BuildError> {
         let rules = Rules::new(self.behaviour().outline(), environment, merged, tracked)?;
         Self::with_rules(Arc::clone(self.steps.graphs().behaviour()), rules)
     }
 
-    fn with_rules(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Result<Self, String> {
+    fn with_rules(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Result<Self, BuildError> {
         let measures = Measures::new(&behaviour.outline().observables, rules.node_count());
         let graphs = NodeGraphs::new(behaviour, rules);
         if graphs.rules().group().is_some_and(|group| !graphs.channels().are_symmetric(&**graphs.behaviour(), group)) {
-            return Err("interchangeable nodes have different connections: remove the reduction `symmetry`".to_owned());
+            return Err(BuildError::Unsupported(
+                "interchangeable nodes have different connections: remove the reduction `symmetry`",
+            ));
         }
         let judge = Judge::new(Words::new(graphs))?;
         let steps = Steps::new(judge);
@@ -147,15 +150,16 @@ impl AnyCluster {
     ///
     /// # Errors
     /// If it cannot: following a log leaves out messages, and their losses, wherever the network is unordered.
-    pub fn for_logs(self) -> Result<Self, String> {
+    pub fn for_logs(self) -> Result<Self, BuildError> {
         if self.actors().is_some() {
-            let advice = "make its actors the roles of a `protocol!`";
-            return Err(format!("logs cannot be checked against an `ActorModel`: {advice}"));
+            return Err(BuildError::Unsupported(
+                "logs cannot be checked against an `ActorModel`: make its actors the roles of a `protocol!`",
+            ));
         }
 
         let rules = self.steps.rules();
         if rules.has_connections() && rules.environment().network != NetworkKind::Fifo {
-            return Err("this protocol has connections, so its logs need the network `fifo`".to_owned());
+            return Err(BuildError::Unsupported("this protocol has connections, so its logs need the network `fifo`"));
         }
         Ok(self)
     }

@@ -1,8 +1,8 @@
 //! The tables of a cluster as numbers: version 2 of the checkpoint format.
 
-use quorate_system::system::LaneKind;
+use quorate_system::system::{LaneKind, RestoreError};
 
-use super::nodes::{CHANGED, Reader};
+use super::nodes::Reader;
 use super::steps::Steps;
 use super::words::Words;
 use crate::behaviour::Declaring;
@@ -27,7 +27,7 @@ pub(super) fn save(steps: &Steps) -> Vec<u32> {
 }
 
 /// Fills the tables of a new cluster.
-pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
+pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), RestoreError> {
     let words = steps.words();
     // This creates the first values of each table, as it did in the saved run.
     words.initial();
@@ -38,7 +38,7 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
     }
     steps.shortcuts().add_bits((head & ((1 << RULES_SHIFT) - 1)) >> SHORTCUTS_SHIFT);
     if (head & ((1 << SHORTCUTS_SHIFT) - 1)) as usize != words.rules().node_count() {
-        return Err(CHANGED.to_owned());
+        return Err(RestoreError::ProtocolChanged);
     }
     words.restore(reader)
 }

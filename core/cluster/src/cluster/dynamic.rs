@@ -13,6 +13,7 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
+use crate::error::BuildError;
 use crate::model::{
     Defaults, DeviationCard, Edition, Environment, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions,
     Time,
@@ -46,8 +47,8 @@ impl DynamicEntry {
     ///
     /// # Errors
     /// If there is no such instance.
-    pub fn new(protocol_name: &str, protocol: Arc<dyn DynamicProtocol>) -> Result<Self, String> {
-        let code = protocol.instance(&[], &[])?;
+    pub fn new(protocol_name: &str, protocol: Arc<dyn DynamicProtocol>) -> Result<Self, BuildError> {
+        let code = protocol.instance(&[], &[]).map_err(BuildError::Refused)?;
         let declared = code.description().0.clone();
         Ok(Self {
             name: name(protocol_name),
@@ -76,12 +77,12 @@ impl DynamicEntry {
     }
 
     /// The code of an instance, on the network that it declares.
-    fn instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
+    fn instance(&self, instance: &Instance) -> Result<Arc<Memoised>, BuildError> {
         self.instance_on(instance, None)
     }
 
     /// The code of an instance, on the network of its environment.
-    fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
+    fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, BuildError> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
         let edition = instance.environment.interpretation.edition;
@@ -136,7 +137,7 @@ impl DynamicEntry {
         }
     }
 
-    fn instance_on(&self, instance: &Instance, setting: Option<Setting>) -> Result<Arc<Memoised>, String> {
+    fn instance_on(&self, instance: &Instance, setting: Option<Setting>) -> Result<Arc<Memoised>, BuildError> {
         let given = self.parameters.iter().zip(values(&self.parameters, instance)?);
         let params =
             given.filter(|(it, value)| it.domain.default_value() != *value).map(|(it, value)| (it.name, value));
@@ -148,16 +149,15 @@ impl DynamicEntry {
         let code = match kept {
             Some((_, code)) => code,
             None => Arc::new(Memoised::new(match setting {
-                None => self.protocol.instance(&settings.0, &settings.1)?,
-                Some(setting) => self.protocol.instance_in(setting, &settings.0, &settings.1)?,
+                None => self.protocol.instance(&settings.0, &settings.1).map_err(BuildError::Refused)?,
+                Some(setting) => {
+                    self.protocol.instance_in(setting, &settings.0, &settings.1).map_err(BuildError::Refused)?
+                }
             })),
         };
         if code.code.description().0.shared() != self.declared.shared() {
-            let rule =
-                "all instances must declare the same parameters, defaults, deviations, properties and assumptions";
-            let has_other_count = code.code.description().0.properties.len() != self.declared.properties.len();
-            let advice = "; for each node of a role, declare one property with `each=nodes`";
-            return Err(format!("{rule}{}", if has_other_count { advice } else { "" }));
+            let has_other_property_count = code.code.description().0.properties.len() != self.declared.properties.len();
+            return Err(BuildError::InstancesDiffer { has_other_property_count });
         }
         instances.push_front((settings, Arc::clone(&code)));
         instances.truncate(INSTANCES_MAX);
@@ -169,7 +169,7 @@ impl DynamicEntry {
         properties: Option<&[String]>,
         instance: &Instance,
         with: Reductions,
-    ) -> Result<AnyCluster, String> {
+    ) -> Result<AnyCluster, BuildError> {
         let environment = &instance.environment;
         let behaviour = erased(self.name, self.checked_instance(instance)?).select_for(environment, properties)?;
         let cluster = AnyCluster::new(behaviour, environment, with, None)?;
@@ -235,13 +235,13 @@ impl Entry for DynamicEntry {
         Vec::new()
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
         Ok((declared.network, declared.roles.iter().map(|role| (name(&role.name), role.count())).collect()))
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         Ok(Box::new(self.cluster(None, instance, reductions)?))
     }
 
@@ -250,11 +250,11 @@ impl Entry for DynamicEntry {
         properties: &[String],
         instance: &Instance,
         with: Reductions,
-    ) -> Result<Box<dyn Explain>, String> {
+    ) -> Result<Box<dyn Explain>, BuildError> {
         Ok(Box::new(self.cluster(Some(properties), instance, with)?))
     }
 
-    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
         self.cluster(properties, instance, Reductions::NONE)
     }
 

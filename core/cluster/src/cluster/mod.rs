@@ -311,3 +311,5 @@ pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::{accepted_names, find_entry};
 pub use stepping::{StepName, Surroundings, Transition, Trigger};
 pub use verify::PassedOrbits;
+
+pub use crate::error::BuildError;

@@ -2,6 +2,7 @@
 
 use super::any::AnyCluster;
 use crate::behaviour::Erase;
+use crate::error::BuildError;
 use crate::model::{Environment, Protocol, Reductions};
 
 impl AnyCluster {
@@ -11,7 +12,7 @@ impl AnyCluster {
     ///
     /// # Errors
     /// If a fault targets an unknown role, faults conflict, or an assumption is unknown or does not hold initially.
-    pub fn of(protocol: impl Protocol, environment: &Environment) -> Result<Self, String> {
+    pub fn of(protocol: impl Protocol, environment: &Environment) -> Result<Self, BuildError> {
         Self::reduced(protocol, environment, Reductions::NONE)
     }
 
@@ -19,7 +20,11 @@ impl AnyCluster {
     ///
     /// # Errors
     /// As [`of`](Self::of), and if a reduction is not possible here.
-    pub fn reduced(protocol: impl Protocol, environment: &Environment, reductions: Reductions) -> Result<Self, String> {
+    pub fn reduced(
+        protocol: impl Protocol,
+        environment: &Environment,
+        reductions: Reductions,
+    ) -> Result<Self, BuildError> {
         Self::new(protocol.erased().select_for(environment, None)?, environment, reductions, None)
     }
 }

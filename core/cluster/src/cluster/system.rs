@@ -25,9 +25,9 @@ use quorate_system::running::{caught, quietly};
 use quorate_system::system::{
     Action, Census, ClientHistory, Confirmation, Evidence, Explain, FairInstances, IdleSteps, Instantiated, Label,
     Linearization, Merging, ModelForm, ObservableCard, Observables, Observation, Oversight, PathConfirmation,
-    PropertyCard, PropertyConditions, PropertySet, Pruned, Pruning, ReportInternals, ResourceUsage, SavedTables,
-    SearchInternals, SecondSearch, Snapshot, StepCache, StepEvidence, StepFairness, StepLabels, Successors, Survey,
-    TransitionSystem, Urgency, Vacuity, Word,
+    PropertyCard, PropertyConditions, PropertySet, Pruned, Pruning, ReportInternals, ResourceUsage, RestoreError,
+    SavedTables, SearchInternals, SecondSearch, Snapshot, StepCache, StepEvidence, StepFairness, StepLabels,
+    Successors, Survey, TransitionSystem, Unsound, Urgency, Vacuity, Word,
 };
 
 use super::actors::declared_form;
@@ -171,7 +171,7 @@ impl Merging for AnyCluster {
 
 impl Confirmation for AnyCluster {
     /// Compares the twins, and then verifies the declared symmetry and the stale messages.
-    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, Unsound> {
         // Only a cluster with real nodes has an observation.
         if let Some(observation) = self.twins.compare_all(self.steps.graphs(), should_continue)? {
             self.observation.get_or_init(|| observation);
@@ -203,7 +203,7 @@ impl Confirmation for AnyCluster {
 
 impl PathConfirmation for AnyCluster {
     /// Runs the path on live nodes, since each of its steps may come from another twin.
-    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), Unsound> {
         self.twins.confirm_path(&self.steps, states, steps)
     }
 }
@@ -218,7 +218,7 @@ impl SavedTables for AnyCluster {
         Some(save(&self.steps))
     }
 
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), RestoreError> {
         restore(&self.steps, saved)
     }
 

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use quorate_system::nearest::nearest;
 use quorate_system::system::{
     FairClass, Fairness, Lane, LaneKind, Level, Mark, PropertyCard, PropertyKind, PropertySet,
 };
 use serde::Deserialize;
 
+use super::error::{DescriptionError, JsonError};
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
 use crate::model::{Budget, Countdown, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
@@ -166,8 +168,8 @@ impl Description {
     ///
     /// # Errors
     /// If a key is unknown, a name is invalid or used twice, or two parts contradict each other.
-    pub fn from_json(text: &str) -> Result<Self, String> {
-        let mut declared: Declared = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    pub fn from_json(text: &str) -> Result<Self, DescriptionError> {
+        let mut declared: Declared = serde_json::from_str(text).map_err(|error| JsonError::new(&error))?;
         declared.check()?;
         declared.roles.retain(|role| role.count() > 0);
         declared.properties.iter_mut().for_each(Condition::name_parts);
@@ -332,12 +334,12 @@ impl Declared {
         (names.chain(conditions().map(|it| &*it.name)).collect(), defaults, conditions().map(|it| it.kind).collect())
     }
 
-    fn check(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), DescriptionError> {
         if !(1..=NODES_MAX).contains(&self.node_count()) {
-            return Err(format!("there are {} nodes; expected 1 to {NODES_MAX}", self.node_count()));
+            return Err(DescriptionError::NodeCount { count: self.node_count(), max: NODES_MAX });
         }
         if self.properties.len() >= PropertySet::CAPACITY {
-            return Err(format!("there are more than {} properties", PropertySet::CAPACITY - 1));
+            return Err(DescriptionError::TooManyProperties { max: PropertySet::CAPACITY - 1 });
         }
         let conditions = self.properties.iter().chain(&self.assumptions).map(|it| &*it.name);
         check_names("property or assumption", conditions.chain(["handlers-behave"]).collect())?;
@@ -350,40 +352,50 @@ impl Declared {
         self.check_named_roles()?;
         for Connection { between, server, .. } in &self.connections {
             if let Some(server) = server.as_ref().filter(|it| (between.0[0] == **it) == (between.0[1] == **it)) {
-                return Err(format!("the `server` {server:?} must be exactly one of the roles in `between`"));
+                return Err(DescriptionError::ServerOutsideConnection { server: server.clone() });
             }
         }
         for Parameter { name, domain, .. } in self.parameters() {
             if !domain.contains(&domain.default_value()) {
-                return Err(format!("the default of `{name}` is not {domain}"));
+                return Err(DescriptionError::DefaultOutOfDomain { parameter: name, domain: domain.to_string() });
             }
         }
         let properties = || self.properties.iter().map(|it| &*it.name).chain(["handlers-behave"]);
         for Deviation { name, breaks, .. } in &self.deviations {
             if let Some(unknown) = breaks.as_deref().filter(|broken| properties().all(|known| known != *broken)) {
-                let near = quorate_system::nearest::nearest(unknown, properties());
-                let near = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
-                return Err(format!("the deviation `{name}` breaks {unknown:?}, which is no property{near}"));
+                let nearest = nearest(unknown, properties()).map(str::to_owned);
+                return Err(DescriptionError::UnknownProperty {
+                    deviation: name.clone(),
+                    name: unknown.to_owned(),
+                    nearest,
+                });
             }
         }
         for (conditions, are_properties) in [(&self.properties, true), (&self.assumptions, false)] {
             for condition in conditions {
-                let mistake = self.mistake(condition, are_properties);
-                mistake.map_or(Ok(()), |mistake| Err(format!("`{}`: {mistake}", condition.name)))?;
+                if let Some(mistake) = self.mistake(condition, are_properties) {
+                    return Err(DescriptionError::Condition {
+                        name: condition.name.clone(),
+                        mistake: mistake.to_string(),
+                    });
+                }
             }
         }
         Ok(())
     }
 
-    fn check_named_roles(&self) -> Result<(), String> {
+    fn check_named_roles(&self) -> Result<(), DescriptionError> {
         let roles = || self.roles.iter().map(|it| &*it.name);
         let connected = self.connections.iter().flat_map(|it| &it.between.0).map(|role| ("connections", role));
         let pooled = self.pools.iter().flat_map(|it| &it.0).map(|role| ("pools", role));
         let mut named =
             connected.chain(pooled).chain(self.counts_restarts.iter().map(|role| ("counts_restarts", role)));
         let Some((key, unknown)) = named.find(|(_, role)| roles().all(|known| known != *role)) else { return Ok(()) };
-        let near = quorate_system::nearest::nearest(unknown, roles()).map(|near| format!("; did you mean `{near}`?"));
-        Err(format!("`{key}` names {unknown:?}, which is no role{}", near.unwrap_or_default()))
+        Err(DescriptionError::UnknownRole {
+            key,
+            name: unknown.clone(),
+            nearest: nearest(unknown, roles()).map(str::to_owned),
+        })
     }
 
     fn mistake(&self, condition: &Condition, is_property: bool) -> Option<&'static str> {
@@ -417,14 +429,14 @@ impl Declared {
     }
 }
 
-fn check_names(noun: &str, mut names: Vec<&str>) -> Result<(), String> {
+fn check_names(noun: &'static str, mut names: Vec<&str>) -> Result<(), DescriptionError> {
     let is_word = |name: &str| {
         name.starts_with(char::is_alphanumeric) && name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c))
     };
     if let Some(name) = names.iter().find(|name| !is_word(name)) {
-        return Err(format!("{name:?} is no name for a {noun}; use letters and digits, with `-` or `_` between them"));
+        return Err(DescriptionError::InvalidName { noun, name: (*name).to_owned() });
     }
     names.sort_unstable();
     let twice = names.windows(2).find(|pair| pair[0] == pair[1]);
-    twice.map_or(Ok(()), |pair| Err(format!("the {noun} `{}` exists already", pair[0])))
+    twice.map_or(Ok(()), |pair| Err(DescriptionError::DuplicateName { noun, name: pair[0].to_owned() }))
 }

@@ -5,6 +5,7 @@
 
 mod batches;
 pub(crate) mod description;
+mod error;
 pub(crate) mod memo;
 mod protocol;
 pub(crate) mod read_tree;
@@ -13,6 +14,7 @@ mod surroundings;
 mod term;
 
 pub use description::Description;
+pub use error::{DescriptionError, JsonError};
 pub use protocol::{Batches, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting};
 pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;

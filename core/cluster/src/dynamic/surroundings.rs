@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use super::Term;
+use super::error::DescriptionError;
 use crate::model::{Choosing, Delay, Timing};
 
 /// Timed mode, as the default of a model.
@@ -33,18 +34,16 @@ pub(super) struct DefaultTiming {
 impl DefaultTiming {
     /// # Errors
     /// If the tick is 0, or too short for the delay.
-    pub(super) fn timing(&self) -> Result<Timing, String> {
+    pub(super) fn timing(&self) -> Result<Timing, DescriptionError> {
         let Self { tick_ms, delay_ms, choices, .. } = *self;
         if tick_ms == 0 {
-            return Err("`timing.tick_ms` must be at least 1".to_owned());
+            return Err(DescriptionError::ZeroTick);
         }
         if self.finer_ticks_ms.iter().any(|finer| !tick_ms.is_multiple_of(*finer)) {
-            return Err("each of `timing.finer_ticks_ms` must divide `timing.tick_ms`".to_owned());
+            return Err(DescriptionError::FinerTick);
         }
         let ticks = |ms: u32| {
-            u8::try_from(ms.div_ceil(tick_ms)).map_err(|_| {
-                format!("a delay of {ms} ms is more than {} ticks of {tick_ms} ms; use a longer tick", u8::MAX)
-            })
+            u8::try_from(ms.div_ceil(tick_ms)).map_err(|_| DescriptionError::LongDelay { delay_ms: ms, tick_ms })
         };
         let delay = Delay { at_least: 0, at_most: delay_ms.map(ticks).transpose()? };
         Ok(Timing { tick_ms, delay, choices, ..Timing::default() })

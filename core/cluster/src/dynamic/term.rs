@@ -9,6 +9,7 @@ use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::ser::{Serialize, SerializeStruct, SerializeStructVariant, SerializeTuple, Serializer};
 use stateright::actor::Id;
 
+use super::error::JsonError;
 use crate::model::{Rename, Renaming};
 
 /// A state, a message, a timer or any other value of a dynamic protocol. Cloning is cheap.
@@ -147,8 +148,8 @@ impl Term {
     ///
     /// # Errors
     /// If the text is not JSON, is nested more than 127 deep, or has a fraction, an unknown tag or a key twice.
-    pub fn from_json(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| error.to_string())
+    pub fn from_json(text: &str) -> Result<Self, JsonError> {
+        serde_json::from_str(text).map_err(|error| JsonError::new(&error))
     }
 
     /// The JSON that [`from_json`](Self::from_json) reads, on one line.

@@ -2,7 +2,7 @@
 //!
 //! They get names for command lines and specs: `election safety` becomes `election-safety`.
 
-use quorate_cluster::cluster::HANDLERS_BEHAVE;
+use quorate_cluster::cluster::{BuildError, HANDLERS_BEHAVE};
 use quorate_system::system::{PropertyCard, PropertyKind, PropertySet};
 use stateright::{Expectation, Model, Property};
 
@@ -23,9 +23,9 @@ pub(super) fn finds<M: Model>(property: &Property<M>, model: &M, state: &M::Stat
 ///
 /// # Errors
 /// If they leave no room for the built-in property.
-pub(super) fn cards(properties: Vec<(&str, PropertyKind)>) -> Result<Vec<PropertyCard>, String> {
+pub(super) fn cards(properties: Vec<(&str, PropertyKind)>) -> Result<Vec<PropertyCard>, BuildError> {
     if properties.len() >= PropertySet::CAPACITY {
-        return Err(format!("it has {} properties; check at most {}", properties.len(), PropertySet::CAPACITY - 1));
+        return Err(BuildError::TooManyProperties { count: properties.len(), max: PropertySet::CAPACITY - 1 });
     }
     let mut cards: Vec<PropertyCard> = Vec::new();
     for (text, kind) in properties {

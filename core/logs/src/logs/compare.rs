@@ -104,7 +104,7 @@ pub fn compare(
         Continue(()) => match implementation.cluster.internals().confirmation.confirm(&|| bounds.should_continue()) {
             Ok(true) => Verdict::Accepted,
             Ok(false) => Verdict::Undecided("the time ran out, or the search was interrupted".to_owned()),
-            Err(reason) => Verdict::Undecided(reason),
+            Err(unsound) => Verdict::Undecided(unsound.to_string()),
         },
         Break(Stop::Invalid(problem)) => return Err(LogError::Model(problem)),
         Break(Stop::Undecided(verdict)) => verdict,

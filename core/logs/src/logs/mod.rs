@@ -79,7 +79,7 @@ pub use pattern::{Difference, FieldPath};
 pub use place::Place;
 pub use reader::Skipped;
 pub use scenario::Scenario;
-pub use scenario::{Misfit, search_along};
+pub use scenario::{Misfit, ScenarioError, search_along};
 pub use search::{Outcome, Stall, Verdict, check, check_watched};
 pub use template::template;
 pub use unseen::Unseen;

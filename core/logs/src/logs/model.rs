@@ -90,7 +90,7 @@ impl Model {
 
         let build = |instance: &Instance| {
             let cluster = entry.build_cluster(Some(&[]), instance).and_then(AnyCluster::for_logs);
-            cluster.map(Self::of_cluster).map_err(LogError::Model)
+            cluster.map(Self::of_cluster).map_err(|error| LogError::Model(error.to_string()))
         };
         let environment = as_in_production(instance.environment.clone());
         let mut instance = Instance { environment: without_delays(environment.clone()), ..instance.clone() };

@@ -90,7 +90,7 @@ pub(super) fn confirm(
     let doubt = match system.internals().confirmation.confirm(&should_continue) {
         Ok(true) => return Ok(()),
         Ok(false) => Doubt::Cut(*ended.get().expect("nothing else says no")),
-        Err(sentence) => Doubt::Refused(sentence),
+        Err(unsound) => Doubt::Refused(unsound.to_string()),
     };
     Err(Unconfirmed { doubt, has_sound_paths: system.internals().confirmation.has_sound_paths(&should_continue) })
 }

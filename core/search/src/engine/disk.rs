@@ -29,18 +29,23 @@ pub(super) struct Extent {
 }
 
 /// Unwinds a search whose states are lost. Nothing can continue without them, so readers have no error to handle.
-struct Lost(String);
+#[derive(Debug, thiserror::Error)]
+#[error("cannot read states from {}: {cause}", folder.display())]
+pub struct Lost {
+    folder: PathBuf,
+    cause: io::Error,
+}
 
 /// Runs a search that reads extents.
 ///
 /// # Errors
 /// If one of them could not be read.
-pub(super) fn reading<T>(search: impl FnOnce() -> T) -> Result<T, String> {
-    let sentence = |panic: Box<dyn std::any::Any + Send>| match panic.downcast::<Lost>() {
-        Ok(lost) => lost.0,
+pub(super) fn reading<T>(search: impl FnOnce() -> T) -> Result<T, Lost> {
+    let lost = |panic: Box<dyn std::any::Any + Send>| match panic.downcast::<Lost>() {
+        Ok(lost) => *lost,
         Err(other) => resume_unwind(other),
     };
-    catch_unwind(AssertUnwindSafe(search)).map_err(sentence)
+    catch_unwind(AssertUnwindSafe(search)).map_err(lost)
 }
 
 fn write_error(folder: &Path, error: &io::Error) -> io::Error {
@@ -81,12 +86,12 @@ impl Extent {
     /// Reads and verifies the bytes. On failure it unwinds to [`reading`].
     pub(super) fn read(&self) -> Vec<u8> {
         let mut data = vec![0; self.bytes as usize];
-        let problem = match self.file.at(self.offset, |file| file.read_exact(&mut data)) {
+        let cause = match self.file.at(self.offset, |file| file.read_exact(&mut data)) {
             Ok(()) if crc32fast::hash(&data) == self.sum => return data,
-            Ok(()) => "the disk returned other data than was written".to_owned(),
-            Err(error) => error.to_string(),
+            Ok(()) => io::Error::other("the disk returned other data than was written"),
+            Err(error) => error,
         };
-        resume_unwind(Box::new(Lost(format!("cannot read states from {}: {problem}", self.file.folder.display()))))
+        resume_unwind(Box::new(Lost { folder: self.file.folder.clone(), cause }))
     }
 }
 
@@ -100,6 +105,6 @@ mod tests {
         let [first, second] = [b"one", b"two"].map(|data| file.append(data).unwrap());
         file.at(4, |file| file.write_all(b"x")).unwrap();
         assert_eq!(reading(|| first.read()).unwrap(), b"one");
-        assert!(reading(|| second.read()).unwrap_err().ends_with("other data than was written"));
+        assert!(reading(|| second.read()).unwrap_err().to_string().ends_with("other data than was written"));
     }
 }

@@ -67,4 +67,4 @@ pub use method::Method;
 pub use progress::{Activity, Frontier, Phase, Progress, Silent, Stage};
 pub use search::standstill::is_standstill;
 pub use search::{DecidedByOthers, OtherSearches, PortableStep, SearchStatus, Turn, decide_beside, decide_with};
-pub use search::{Resources, Workers, decide, visit};
+pub use search::{Resources, SearchError, Workers, decide, visit};

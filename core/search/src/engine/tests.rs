@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use quorate_core::settle::{Question, answer};
 use quorate_system::system::{
-    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SavedTables, SearchInternals,
-    SecondSearch, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, RestoreError, SavedTables,
+    SearchInternals, SecondSearch, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::effort::is_thorough;
 
@@ -114,8 +114,8 @@ impl SavedTables for Numbers {
         Some(vec![self.size])
     }
 
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        if *saved == [self.size] { Ok(()) } else { Err("of another size".to_owned()) }
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), RestoreError> {
+        if *saved == [self.size] { Ok(()) } else { Err(RestoreError::ModelChanged) }
     }
 
     fn can_restore_tables(&self, _: &[u32]) -> bool {
@@ -182,7 +182,7 @@ pub(super) fn explore_with(
 ) -> Result<Decisions, String> {
     let question = Question::of_system(system, settings).with(checkpoints, resources);
     #[allow(clippy::disallowed_methods, reason = "the test asks for this search")]
-    let answer = answer(&question, progress)?;
+    let answer = answer(&question, progress).map_err(|error| error.to_string())?;
     Ok(answer.decided().decisions().clone())
 }
 

@@ -64,8 +64,8 @@ pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOve
 pub use internals::{
     ActionClasses, BatchExpansion, ClientHistory, CodeFailures, Confirmation, Expanded, FormerTraces, IdleSteps,
     Merging, ModelNotes, Observables, OwnExpansion, PathConfirmation, PropertyConditions, RecordedSteps,
-    ReductionViews, ReportInternals, ResourceUsage, SavedTables, SearchInternals, SearchLog, StepCache, StepEvidence,
-    StepFairness, StepLabels, Survey, TimerFairness, Urgency, Verifiers, WorkMeter,
+    ReductionViews, ReportInternals, ResourceUsage, RestoreError, SavedTables, SearchInternals, SearchLog, StepCache,
+    StepEvidence, StepFairness, StepLabels, Survey, TimerFairness, Unsound, Urgency, Verifiers, WorkMeter,
 };
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
@@ -82,7 +82,7 @@ pub use successors::{Successor, Successors};
 pub use transitions::{TransitionSystem, fair_instances, labelled};
 pub use vacuity::Vacuity;
 pub use value::{CALL_TAG, Difference, Segment, difference, present};
-pub use value::{Payload, Value, words};
+pub use value::{Payload, Value, ValueError, words};
 pub use views::*;
 
 pub use crate::refusal::Breakdown;

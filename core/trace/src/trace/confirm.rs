@@ -1,12 +1,35 @@
 //! A trace as a test: it fails once the trace no longer applies.
 
-use quorate_cluster::cluster::Entry;
+use quorate_cluster::cluster::{BuildError, Entry};
 use quorate_cluster::renamed::stored_entry;
 use quorate_system::system::ShowsIn;
 
 use super::edition::instance_of_finding;
 use super::replay::judge;
-use super::{Code, Replay, Trace};
+use super::{Code, CodeError, Replay, Trace};
+
+/// Why a code does not reproduce its finding.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ConfirmError {
+    #[error(transparent)]
+    Code(#[from] CodeError),
+    #[error("the catalogue has no protocol `{protocol}`")]
+    UnknownProtocol { protocol: String },
+    #[error(transparent)]
+    Build(#[from] BuildError),
+    #[error("{protocol} has no property `{property}`")]
+    UnknownProperty { protocol: String, property: String },
+    #[error("the model has no initial state")]
+    NoInitialState,
+    #[error("step {step} is no longer possible")]
+    StepImpossible { step: usize },
+    /// All steps are possible, but the property has no finding at the end.
+    #[error("the trace no longer reproduces its result for {property}")]
+    NotReproduced { property: String },
+}
+
+quorate_system::public_error!(ConfirmError);
 
 /// Replays a code against the protocols of a catalogue, and returns the property's evidence at the end.
 ///
@@ -16,16 +39,17 @@ use super::{Code, Replay, Trace};
 /// If the code is invalid, the protocol is not in the catalogue, a step is no longer possible, or the property has no
 /// finding at the end.
 #[inline] // As `Code::parse`, which it calls.
-pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
-    let code = Code::parse(code).map_err(|error| error.to_string())?;
+pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, ConfirmError> {
+    let code = Code::parse(code)?;
     let protocol = &code.instance.protocol;
     let entry = stored_entry(catalogue, protocol);
-    let entry = entry.ok_or_else(|| format!("the catalogue has no protocol `{protocol}`"))?;
+    let entry = entry.ok_or_else(|| ConfirmError::UnknownProtocol { protocol: protocol.clone() })?;
     let system = entry.build(&instance_of_finding(&code, entry))?;
     let property_ix = system.properties().iter().position(|card| card.name == code.property);
-    let property_ix = property_ix.ok_or_else(|| format!("{protocol} has no property `{}`", code.property))?;
-    let path = code.follow(&*system).map_err(|astray| format!("step {} is no longer possible", astray.step))?;
-    let last = path.states.last().ok_or("the model has no initial state")?;
+    let property_ix = property_ix
+        .ok_or_else(|| ConfirmError::UnknownProperty { protocol: protocol.clone(), property: code.property.clone() })?;
+    let path = code.follow(&*system).map_err(|astray| ConfirmError::StepImpossible { step: astray.step })?;
+    let last = path.states.last().ok_or(ConfirmError::NoInitialState)?;
     let evidence = match system.properties()[property_ix].kind.shows_in() {
         // A code does not say where its loop begins, so only the last state is checked.
         ShowsIn::Graph => system.evidence(last, property_ix).map(|evidence| evidence.sentence),
@@ -36,7 +60,7 @@ pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
             }
         }
     };
-    evidence.ok_or_else(|| format!("the trace no longer reproduces its result for {}", code.property))
+    evidence.ok_or_else(|| ConfirmError::NotReproduced { property: code.property.clone() })
 }
 
 /// The source of a Rust test that confirms the trace; `catalogue` is the path of the catalogue in its crate.

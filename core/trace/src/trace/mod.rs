@@ -55,7 +55,7 @@ pub use analysis::shrink::{minimise, minimise_within};
 pub use analysis::stuck::without_needless_faults;
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
-pub use confirm::{confirm, test_source};
+pub use confirm::{ConfirmError, confirm, test_source};
 pub use edition::{instance_of_code, instance_of_finding, instance_of_trace};
 pub use format::{Change, Contrast, FORMAT, NoReturn, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use labels::faults::needs_of;

@@ -174,7 +174,7 @@ fn judge_ending(system: &dyn Explain, paths: &[Path], steps: usize, property_ix:
             .and_then(|evidence| endless::trapped(system, path, property_ix).map(|()| evidence));
         match confirmed {
             Ok(evidence) => return (Replay::Confirmed { steps, evidence }, Some(path.clone())),
-            Err(reason) => why = reason,
+            Err(reason) => why = reason.to_string(),
         }
     }
     (Replay::OtherEnding { steps, why }, None)

@@ -292,7 +292,7 @@ fn what_is_unsound_is_not_begun() {
         let text = format!("protocol = \"paxos\"\n[[check]]\nname = \"case\"\nreduce = [{reduce}]\n{text}\n");
         let check = testing::parse(Source::file("case.toml", text), CATALOGUE).unwrap().checks.remove(0);
         let entry = *CATALOGUE.iter().find(|entry| entry.card().name == "paxos").unwrap();
-        entry.build_reduced(&check.instance, check.reductions).err().unwrap_or_default()
+        entry.build_reduced(&check.instance, check.reductions).err().map(String::from).unwrap_or_default()
     };
     assert_eq!(refused("", "\"stale-messages\", \"symmetry\""), "");
     assert!(refused("network = \"fifo\"", "\"stale-messages\"").contains("blocks later ones"));

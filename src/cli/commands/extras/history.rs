@@ -41,7 +41,7 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
         return Ok(Exit::Interrupted);
     }
     if let Some(unexplained) = outcome.unexplained.as_ref().filter(|_| args.explore) {
-        let code = unexplained.replay.code().map_err(Error::Usage)?;
+        let code = unexplained.replay.code().map_err(|error| Error::Usage(error.to_string()))?;
         explore::show(
             session,
             &Offered::of(&[&unexplained.replay]),

@@ -11,10 +11,11 @@ use quorate_system::system::Action;
 use super::instance::Instance;
 use crate::cluster::any::AnyCluster;
 use crate::cluster::rules::may_differ_from_next_edition;
+use crate::error::BuildError;
 use crate::model::{Defaults, Edition, Hints};
 
 /// Builds the cluster of an instance without its history.
-pub type ClusterBuilder = fn(&Instance) -> Result<AnyCluster, String>;
+pub type ClusterBuilder = fn(&Instance) -> Result<AnyCluster, BuildError>;
 
 /// An entry's implementation of each internal job.
 #[derive(Clone, Copy)]

@@ -10,6 +10,7 @@ pub use self::internals::ClusterBuilder;
 pub use self::internals::{CheckAdvice, CompiledCode, Editions, EntryInternals};
 use super::any::AnyCluster;
 use crate::behaviour::{Erase, Erased};
+use crate::error::BuildError;
 use crate::model::{
     Defaults, Deviation, DeviationCard, Deviations, Environment, Hints, LogInvariant, NetworkKind, ParamValue,
     Parameter, Params, Protocol, ProtocolInfo, Reductions,
@@ -84,7 +85,7 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     /// As [`build`](Self::build).
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String>;
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError>;
 
     /// The faults with these parameters, when a check says nothing else: the table `faults` of a spec, as JSON.
     fn default_faults(&self, _instance: &Instance) -> Option<String> {
@@ -94,9 +95,9 @@ pub trait Entry: Sync {
     /// The cluster of this instance.
     ///
     /// # Errors
-    /// A sentence: a parameter that is out of its domain, parameters that do not go together, an unknown
+    /// A parameter that is out of its domain, parameters that do not go together, an unknown
     /// name of a parameter, deviation or role. Names are expected to be checked before, with their places.
-    fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, String> {
+    fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, BuildError> {
         self.build_reduced(instance, Reductions::NONE)
     }
 
@@ -104,7 +105,7 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     /// As [`build`](Self::build), and if a reduction is not possible here.
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String>;
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError>;
 
     /// Builds the reduced system with only the named properties, or with all if the entry cannot leave any out.
     ///
@@ -115,7 +116,7 @@ pub trait Entry: Sync {
         properties: &[String],
         instance: &Instance,
         reductions: Reductions,
-    ) -> Result<Box<dyn Explain>, String> {
+    ) -> Result<Box<dyn Explain>, BuildError> {
         let _ = properties;
         self.build_reduced(instance, reductions)
     }
@@ -125,9 +126,9 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     /// As [`build`](Self::build), and if the protocol is not made of actors.
-    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
         let _ = properties;
-        Err(format!("`{}` is not made of actors, so it has no nodes whose steps could be logged", instance.protocol))
+        Err(BuildError::LogsNeedNodes { protocol: instance.protocol.clone() })
     }
 
     /// What the entries of this crate do for the commands, beyond the methods above.
@@ -148,25 +149,26 @@ pub const fn entry<P: Protocol>() -> &'static dyn Entry {
 }
 
 /// The value of each parameter.
-pub fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, String> {
+pub fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, BuildError> {
     if let Some(unknown) = instance.params.keys().find(|name| !schema.iter().any(|parameter| parameter.name == **name))
     {
-        return Err(format!("there is no parameter `{unknown}`"));
+        return Err(BuildError::unknown("parameter", unknown, schema.iter().map(|parameter| parameter.name)));
     }
     let value = |parameter: &Parameter| {
         let value = instance.params.get(parameter.name).cloned().unwrap_or_else(|| parameter.domain.default_value());
-        let fits = parameter.domain.contains(&value);
-        fits.then_some(value.clone())
-            .ok_or_else(|| format!("`{}` is {}, not {value}", parameter.name, parameter.domain))
+        if parameter.domain.contains(&value) {
+            return Ok(value);
+        }
+        Err(BuildError::OutOfDomain { parameter: parameter.name, domain: parameter.domain.to_string(), value })
     };
     schema.iter().map(value).collect()
 }
 
 /// The place of each deviation.
-pub fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, String> {
+pub fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, BuildError> {
     let place = |name: &String| {
         let known = cards.iter().position(|card| card.name == name);
-        known.ok_or_else(|| format!("there is no deviation `{name}`"))
+        known.ok_or_else(|| BuildError::unknown("deviation", name, cards.iter().map(|card| card.name)))
     };
     instance.deviations.iter().map(place).collect()
 }
@@ -184,14 +186,14 @@ fn push_card(cards: &mut Vec<PropertyCard>, card: &PropertyCard) {
     cards.push(card.clone());
 }
 
-type Build = fn(&Instance) -> Result<Erased, String>;
+type Build = fn(&Instance) -> Result<Erased, BuildError>;
 
 fn cluster(
     build: Build,
     properties: Option<&[String]>,
     instance: &Instance,
     reductions: Reductions,
-) -> Result<AnyCluster, String> {
+) -> Result<AnyCluster, BuildError> {
     let behaviour = build(instance)?.select_for(&instance.environment, properties)?;
     let built = AnyCluster::new(behaviour, &instance.environment, reductions, None)?;
     let properties = properties.map(<[_]>::to_vec);
@@ -203,7 +205,7 @@ fn cluster(
     Ok(AnyCluster { rebuild: Some(Box::new(rebuild)), ..built })
 }
 
-fn cluster_of_steps(build: Build, instance: &Instance) -> Result<AnyCluster, String> {
+fn cluster_of_steps(build: Build, instance: &Instance) -> Result<AnyCluster, BuildError> {
     let behaviour = build(instance)?.steps_only(&instance.environment.assume)?;
     AnyCluster::new(behaviour, &instance.environment, Reductions::NONE, None)
 }
@@ -213,24 +215,24 @@ fn system(
     properties: Option<&[String]>,
     instance: &Instance,
     reductions: Reductions,
-) -> Result<Box<dyn Explain>, String> {
+) -> Result<Box<dyn Explain>, BuildError> {
     Ok(Box::new(cluster(build, properties, instance, reductions)?))
 }
 
 /// The protocol of an instance. A method of the protocol, so that this code is in the protocol's unit too.
 trait FromInstance: Protocol {
     #[inline(never)]
-    fn instantiated(instance: &Instance) -> Result<Self, String> {
+    fn instantiated(instance: &Instance) -> Result<Self, BuildError> {
         let values = values(&Self::Params::schema(), instance)?;
         let mut deviations = Deviations::none();
         for &at in &places(Self::Deviation::CARDS, instance)? {
             deviations = deviations.with(Self::Deviation::ALL[at]);
         }
-        Self::new(Self::Params::from_values(&values), deviations)
+        Self::new(Self::Params::from_values(&values), deviations).map_err(BuildError::Refused)
     }
 
-    fn erased_from(instance: &Instance) -> Result<Erased, String> {
-        Self::accepts(&instance.environment)?;
+    fn erased_from(instance: &Instance) -> Result<Erased, BuildError> {
+        Self::accepts(&instance.environment).map_err(BuildError::Refused)?;
         Ok(Self::instantiated(instance)?.erased())
     }
 }
@@ -296,7 +298,7 @@ impl<P: Protocol> Entry for [P; 0] {
         cards
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         let protocol = P::instantiated(instance)?;
         let mut roles = Vec::new();
         for member in protocol.roster().members() {
@@ -305,7 +307,7 @@ impl<P: Protocol> Entry for [P; 0] {
         Ok((protocol.network(), roles))
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         system(P::erased_from, None, instance, reductions)
     }
 
@@ -314,11 +316,11 @@ impl<P: Protocol> Entry for [P; 0] {
         properties: &[String],
         instance: &Instance,
         reductions: Reductions,
-    ) -> Result<Box<dyn Explain>, String> {
+    ) -> Result<Box<dyn Explain>, BuildError> {
         system(P::erased_from, Some(properties), instance, reductions)
     }
 
-    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
         cluster(P::erased_from, properties, instance, Reductions::NONE)
     }
 

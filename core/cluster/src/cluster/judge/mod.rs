@@ -51,6 +51,7 @@ use super::orbits::{OrbitTables, Orbits};
 use super::rules::{Layout, Rules};
 use super::words::Words;
 pub use crate::behaviour::HANDLERS_BEHAVE;
+use crate::error::BuildError;
 
 /// The conditions of a cluster, and what they have read.
 pub(crate) struct Judge {
@@ -87,12 +88,11 @@ impl Judge {
     ///
     /// # Errors
     /// If an assumption does not hold initially, or a reduction hides what it reads.
-    pub(crate) fn new(words: Words) -> Result<Self, String> {
+    pub(crate) fn new(words: Words) -> Result<Self, BuildError> {
         let conditions = Conditions::new(words.graphs().behaviour().outline());
         if let Some(name) = conditions.assumption_by_world().filter(|_| words.rules().drops_stale()) {
-            return Err(format!(
-                "`stale-messages` cannot be used here: assumption `{name}` reads the whole state, messages in flight included"
-            ));
+            let obstacle = format!("assumption `{name}` reads the whole state, messages in flight included");
+            return Err(BuildError::StaleMessages { obstacle });
         }
 
         let judge = Self {
@@ -112,7 +112,7 @@ impl Judge {
         if judge.conditions.assume_any()
             && let Some(name) = judge.broken_assumption(&judge.words.initial())
         {
-            return Err(format!("assumption `{name}` does not hold at the start"));
+            return Err(BuildError::FalseAssumption { name: name.to_string() });
         }
         Ok(judge)
     }

@@ -13,6 +13,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
+use quorate_system::system::RestoreError;
 
 use super::event::NodeEvent;
 
@@ -63,8 +64,6 @@ const DECLARED: u32 = 6;
 const DECLARED_STALE: u32 = 7;
 /// No facts, or no effect.
 pub(crate) const NONE: u32 = u32::MAX;
-
-pub(super) const INCONSISTENT: &str = "the tables in the checkpoint contradict each other";
 
 /// The entries in order.
 #[derive(Debug, Default)]
@@ -143,15 +142,15 @@ impl Journal {
 pub(crate) struct Reader<'a>(pub(crate) &'a [u32]);
 
 impl<'a> Reader<'a> {
-    pub(crate) fn one(&mut self) -> Result<u32, String> {
-        let (first, rest) = self.0.split_first().ok_or(INCONSISTENT)?;
+    pub(crate) fn one(&mut self) -> Result<u32, RestoreError> {
+        let (first, rest) = self.0.split_first().ok_or(RestoreError::Inconsistent)?;
         self.0 = rest;
         Ok(*first)
     }
 
-    pub(super) fn list(&mut self) -> Result<&'a [u32], String> {
+    pub(super) fn list(&mut self) -> Result<&'a [u32], RestoreError> {
         let count = self.one()? as usize;
-        let (list, rest) = self.0.split_at_checked(count).ok_or(INCONSISTENT)?;
+        let (list, rest) = self.0.split_at_checked(count).ok_or(RestoreError::Inconsistent)?;
         self.0 = rest;
         Ok(list)
     }
@@ -160,7 +159,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// If the numbers end within an entry, or have an unknown tag or event. They may come from a damaged file.
-    pub(super) fn entry(&mut self) -> Result<Option<Logged<'a>>, String> {
+    pub(super) fn entry(&mut self) -> Result<Option<Logged<'a>>, RestoreError> {
         if self.0.is_empty() {
             return Ok(None);
         }
@@ -174,7 +173,7 @@ impl<'a> Reader<'a> {
                 let effect = self.one()?;
                 let after = self.one()?;
                 let facts = self.one()?;
-                let event = NodeEvent::from_code(code).ok_or(INCONSISTENT)?;
+                let event = NodeEvent::from_code(code).ok_or(RestoreError::Inconsistent)?;
                 let [effect, facts] = [effect, facts].map(|number| (number != NONE).then_some(number));
                 Logged::Handled { node, state, event, effect, after, facts, sent: self.list()? }
             }
@@ -202,7 +201,7 @@ impl<'a> Reader<'a> {
                 let image = self.one()?;
                 Logged::Renamed { what, number, permutation, image }
             }
-            _ => return Err(INCONSISTENT.to_owned()),
+            _ => return Err(RestoreError::Inconsistent),
         };
         Ok(Some(entry))
     }
@@ -228,8 +227,8 @@ mod tests {
 
     #[test]
     fn numbers_that_end_early_are_an_error() {
-        assert_eq!(Reader(&[]).one(), Err(INCONSISTENT.to_owned()));
-        assert_eq!(Reader(&[3, 1, 2]).list(), Err(INCONSISTENT.to_owned()));
+        assert_eq!(Reader(&[]).one(), Err(RestoreError::Inconsistent));
+        assert_eq!(Reader(&[3, 1, 2]).list(), Err(RestoreError::Inconsistent));
         assert_eq!(Reader(&[2, 1, 2, 5]).list(), Ok(&[1, 2][..]));
     }
 }

@@ -70,7 +70,7 @@ pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
 pub(crate) use self::progress::is_progress;
 use self::queries::Queries;
 pub(crate) use self::queries::Query;
-pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
+pub(crate) use self::saved::{restore_lists, restore_pairs, save_lists, save_pairs};
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};

@@ -11,49 +11,45 @@
 //!
 //! The format has, for each node: its inboxes, bundles, words, effects, crashes within steps if those are possible, and
 //! the checksums of its states and messages. Then come the checksums of facts and histories, and the journal.
-//!
-//! There are two errors. [`INCONSISTENT`] means that the numbers make no sense, and [`CHANGED`] that the code gives
-//! other results.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
 
 use quorate_system::store::{Interner, PairInterner};
+use quorate_system::system::RestoreError;
 
 use super::NodeGraphs;
 use super::calls::{CallResult, NodeCall};
 use super::event::NodeEvent;
 use super::graph::{Effect, NodeGraph, Sent};
-use super::journal::{INCONSISTENT, Logged, NONE, Reader, Renamed, put_list};
+use super::journal::{Logged, NONE, Reader, Renamed, put_list};
 use super::state::NodeState;
 use crate::behaviour::Kind;
 use crate::cluster::rules::Inbox;
-
-pub(crate) const CHANGED: &str = "the protocol's code has changed since this checkpoint was written";
 
 /// The values behind numbers while they are being restored.
 struct Restoring<T>(Vec<Option<T>>);
 
 impl<T: Copy + Eq + Hash> Restoring<T> {
     /// Room for `count` values, starting with those already interned.
-    fn of(interner: &Interner<T>, count: usize) -> Result<Self, String> {
+    fn of(interner: &Interner<T>, count: usize) -> Result<Self, RestoreError> {
         let mut values: Vec<Option<T>> = (0..interner.len() as u32).map(|n| Some(*interner.get(n))).collect();
         if values.len() > count {
-            return Err(CHANGED.to_owned());
+            return Err(RestoreError::ProtocolChanged);
         }
         values.resize(count, None);
         Ok(Self(values))
     }
 
-    fn get(&self, number: u32) -> Result<&T, String> {
-        self.0.get(number as usize).and_then(Option::as_ref).ok_or_else(|| INCONSISTENT.to_owned())
+    fn get(&self, number: u32) -> Result<&T, RestoreError> {
+        self.0.get(number as usize).and_then(Option::as_ref).ok_or(RestoreError::Inconsistent)
     }
 
     /// Puts a value at its number. Many calls may produce it, and all must agree.
     fn set(&mut self, number: u32, value: T) -> Restore {
-        let place = self.0.get_mut(number as usize).ok_or(INCONSISTENT)?;
+        let place = self.0.get_mut(number as usize).ok_or(RestoreError::Inconsistent)?;
         match place {
-            Some(there) if *there != value => Err(CHANGED.to_owned()),
+            Some(there) if *there != value => Err(RestoreError::ProtocolChanged),
             _ => {
                 *place = Some(value);
                 Ok(())
@@ -65,9 +61,9 @@ impl<T: Copy + Eq + Hash> Restoring<T> {
     /// number, unless two have become equal.
     fn settle(self, intern: impl Fn(T) -> u32, sums: &[u32], sum: impl Fn(&T) -> u32) -> Restore {
         for (number, value) in self.0.into_iter().enumerate() {
-            let value = value.ok_or(INCONSISTENT)?;
+            let value = value.ok_or(RestoreError::Inconsistent)?;
             if sums.get(number) != Some(&sum(&value)) || intern(value) as usize != number {
-                return Err(CHANGED.to_owned());
+                return Err(RestoreError::ProtocolChanged);
             }
         }
         Ok(())
@@ -76,7 +72,7 @@ impl<T: Copy + Eq + Hash> Restoring<T> {
 
 /// Checks that a restored value gets its original number.
 fn in_order(interned: u32, number: usize) -> Restore {
-    if interned as usize == number { Ok(()) } else { Err(CHANGED.to_owned()) }
+    if interned as usize == number { Ok(()) } else { Err(RestoreError::ProtocolChanged) }
 }
 
 /// Appends the checksum of each value, in the order of their numbers.
@@ -103,11 +99,11 @@ pub(crate) fn save_pairs(pairs: &PairInterner, out: &mut Vec<u32>) {
 pub(crate) fn restore_pairs(pairs: &PairInterner, reader: &mut Reader<'_>, is_valid: fn(u32) -> bool) -> Restore {
     (0..reader.one()? as usize).try_for_each(|number| match (reader.one()?, reader.one()?) {
         pair if is_valid(pair.1) => in_order(pairs.intern(pair), number),
-        _ => Err(INCONSISTENT.to_owned()),
+        _ => Err(RestoreError::Inconsistent),
     })
 }
 
-type Restore = Result<(), String>;
+type Restore = Result<(), RestoreError>;
 type SaveOfNode<'a> = dyn Fn(usize, &mut Vec<u32>) + 'a;
 type RestoreOfNode<'a> = dyn Fn(usize, &mut Reader<'_>) -> Restore + 'a;
 
@@ -210,9 +206,11 @@ impl NodeGraphs {
                 }
                 Ok(())
             }
-            Logged::Corrupted { node, message, payloads } => {
-                self.replay_corruption(message, payloads, restored.messages.get_mut(node).ok_or(INCONSISTENT)?)
-            }
+            Logged::Corrupted { node, message, payloads } => self.replay_corruption(
+                message,
+                payloads,
+                restored.messages.get_mut(node).ok_or(RestoreError::Inconsistent)?,
+            ),
             Logged::Recorded { history, facts, after } => {
                 let next = self.behaviour.record(*restored.histories.get(history)?, *restored.facts.get(facts)?);
                 self.recorded.get_or_compute(history, facts, || after);
@@ -220,10 +218,10 @@ impl NodeGraphs {
             }
             // This makes no value, but the saved inboxes lack exactly the messages that were stale.
             Logged::Declared { node, state, message, is_stale } => {
-                let state = restored.states.get(node).ok_or(INCONSISTENT)?.get(state)?;
+                let state = restored.states.get(node).ok_or(RestoreError::Inconsistent)?.get(state)?;
                 let message = restored.messages[node].get(message)?.message;
                 let is_still = self.behaviour.is_stale(node, state.view(), message) == is_stale;
-                if is_still { Ok(()) } else { Err(CHANGED.to_owned()) }
+                if is_still { Ok(()) } else { Err(RestoreError::ProtocolChanged) }
             }
             Logged::Renamed { what, number, permutation, image } => {
                 self.replay_renaming(what, number, permutation, image, restored)
@@ -238,8 +236,8 @@ impl NodeGraphs {
         state: u32,
         event: NodeEvent,
         restored: &Restored,
-    ) -> Result<NodeCall, String> {
-        let before = *restored.states.get(node).ok_or(INCONSISTENT)?.get(state)?;
+    ) -> Result<NodeCall, RestoreError> {
+        let before = *restored.states.get(node).ok_or(RestoreError::Inconsistent)?.get(state)?;
         let message = match self.begun(node, event) {
             NodeEvent::Deliver(message) => Some(restored.messages[node].get(message)?.message),
             _ => None,
@@ -258,7 +256,7 @@ impl NodeGraphs {
     ) -> Restore {
         let received: Vec<_> = outcome.sent.iter().filter_map(|message| self.received(*message)).collect();
         if received.len() != sent.len() || outcome.facts.is_none() != facts.is_none() {
-            return Err(CHANGED.to_owned());
+            return Err(RestoreError::ProtocolChanged);
         }
 
         for ((receiver, message), number) in received.into_iter().zip(sent) {
@@ -275,7 +273,7 @@ impl NodeGraphs {
         let sent = *messages.get(message)?;
         let payloads = self.behaviour.corrupt(sent.message);
         if payloads.len() != numbers.len() {
-            return Err(CHANGED.to_owned());
+            return Err(RestoreError::ProtocolChanged);
         }
 
         let arriving = payloads.into_iter().map(|message| Sent { message, ..sent });
@@ -292,17 +290,17 @@ impl NodeGraphs {
         image: u32,
         restored: &mut Restored,
     ) -> Restore {
-        let group = self.rules.group().filter(|group| permutation < group.order()).ok_or(INCONSISTENT)?;
+        let group = self.rules.group().filter(|group| permutation < group.order()).ok_or(RestoreError::Inconsistent)?;
         let images = group.images(permutation);
 
         match what {
             Renamed::State(node) => {
-                let states = restored.states.get(node).ok_or(INCONSISTENT)?;
+                let states = restored.states.get(node).ok_or(RestoreError::Inconsistent)?;
                 let renamed = self.renamed_state(states.get(number)?, images);
                 restored.states[group.image_of_node(node, permutation)].set(image, renamed)
             }
             Renamed::Message(node) => {
-                let messages = restored.messages.get(node).ok_or(INCONSISTENT)?;
+                let messages = restored.messages.get(node).ok_or(RestoreError::Inconsistent)?;
                 let renamed = self.renamed_message(messages.get(number)?, images);
                 restored.messages[group.image_of_node(node, permutation)].set(image, renamed)
             }
@@ -353,13 +351,16 @@ mod tests {
         let interner = Interner::default();
         interner.intern("first");
         let mut values = Restoring::of(&interner, 2).unwrap();
-        assert_eq!(values.set(0, "other"), Err(CHANGED.to_owned()));
-        assert_eq!(values.get(1), Err(INCONSISTENT.to_owned()));
+        assert_eq!(values.set(0, "other"), Err(RestoreError::ProtocolChanged));
+        assert_eq!(values.get(1), Err(RestoreError::Inconsistent));
         values.set(1, "second").unwrap();
-        assert_eq!(values.set(2, "third"), Err(INCONSISTENT.to_owned()));
+        assert_eq!(values.set(2, "third"), Err(RestoreError::Inconsistent));
         let sums = ["first", "second"].map(|value| sum(&value));
         assert_eq!(values.settle(|value| interner.intern(value), &sums, sum), Ok(()));
         let values = Restoring::of(&interner, 2).unwrap();
-        assert_eq!(values.settle(|value| interner.intern(value), &[sums[0], 0], sum), Err(CHANGED.to_owned()));
+        assert_eq!(
+            values.settle(|value| interner.intern(value), &[sums[0], 0], sum),
+            Err(RestoreError::ProtocolChanged)
+        );
     }
 }

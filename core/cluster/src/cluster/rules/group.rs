@@ -14,6 +14,7 @@
 //! Numbers 1 and 2 are the *exchanges*: each swaps two neighbours of a group.
 
 use crate::behaviour::{MemberInfo, Outline};
+use crate::error::BuildError;
 
 /// Maximum number of permutations.
 const ORDER_MAX: usize = 5_040;
@@ -42,9 +43,13 @@ impl Group {
     ///
     /// # Errors
     /// If the groups are invalid or too large.
-    pub(super) fn of_members(outline: &Outline, groups: Vec<Vec<usize>>, word_count: usize) -> Result<Self, String> {
+    pub(super) fn of_members(
+        outline: &Outline,
+        groups: Vec<Vec<usize>>,
+        word_count: usize,
+    ) -> Result<Self, BuildError> {
         if outline.members.len() > NODES_MAX || word_count > WORDS_MAX {
-            return Err(format!("`symmetry` supports at most {NODES_MAX} members"));
+            return Err(BuildError::TooManyMembers { max: NODES_MAX });
         }
         check_groups(&groups, &outline.members)?;
         Self::new(outline.members.len(), groups)
@@ -54,14 +59,10 @@ impl Group {
     ///
     /// # Errors
     /// If there are too many.
-    pub(crate) fn new(node_count: usize, groups: Vec<Vec<usize>>) -> Result<Self, String> {
+    pub(crate) fn new(node_count: usize, groups: Vec<Vec<usize>>) -> Result<Self, BuildError> {
         let order = groups.iter().try_fold(1_usize, |order, group| order.checked_mul(factorial(group.len())?));
         if node_count > usize::from(u8::MAX) || order.is_none_or(|order| order > ORDER_MAX) {
-            let sizes: Vec<String> = groups.iter().map(|group| group.len().to_string()).collect();
-            return Err(format!(
-                "groups of {} interchangeable members can be ordered in more than {ORDER_MAX} ways",
-                sizes.join(" and ")
-            ));
+            return Err(BuildError::TooManyOrders { sizes: groups.iter().map(Vec::len).collect(), max: ORDER_MAX });
         }
 
         // The groups are disjoint, so each permutation of one combines with each of the others.
@@ -162,13 +163,13 @@ fn is_exchange(images: &[u8], groups: &[Vec<usize>]) -> bool {
 
 /// Refuses groups that overlap, or mix roles. Faults target roles, so members of different roles are not
 /// interchangeable.
-fn check_groups(groups: &[Vec<usize>], members: &[MemberInfo]) -> Result<(), String> {
+fn check_groups(groups: &[Vec<usize>], members: &[MemberInfo]) -> Result<(), BuildError> {
     let mut grouped = groups.concat();
     grouped.sort_unstable();
     let has_overlap = grouped.array_windows().any(|[one, next]| one == next);
 
     if has_overlap || !groups.iter().all(|group| is_of_one_role(group, members)) {
-        return Err("interchangeable members must share a role, and groups must not overlap".to_owned());
+        return Err(BuildError::Misdeclared("interchangeable members must share a role, and groups must not overlap"));
     }
     Ok(())
 }
@@ -253,7 +254,7 @@ mod tests {
     #[test]
     fn too_many_are_refused() {
         assert_eq!(Group::new(7, vec![(0..7).collect()]).unwrap().order(), 5_040);
-        assert!(Group::new(8, vec![(0..8).collect()]).unwrap_err().contains("groups of 8"));
+        assert!(Group::new(8, vec![(0..8).collect()]).unwrap_err().to_string().contains("groups of 8"));
         assert!(Group::new(70, vec![(0..70).collect()]).is_err());
     }
 }

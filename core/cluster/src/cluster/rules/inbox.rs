@@ -21,6 +21,7 @@
 use quorate_system::sort::Arrange;
 use smallvec::SmallVec;
 
+use crate::error::BuildError;
 use crate::model::{Delay, Environment, NetworkKind};
 
 /// The flights to one node. Canonical for its kind of network:
@@ -128,13 +129,15 @@ impl InboxRules {
     ///
     /// # Errors
     /// If a flight has no room for the delay.
-    pub(crate) fn new(environment: &Environment, is_tracking: bool, has_connections: bool) -> Result<Self, String> {
+    pub(crate) fn new(environment: &Environment, is_tracking: bool, has_connections: bool) -> Result<Self, BuildError> {
         let keeps_delivered = environment.keeps_delivered();
         let delay = environment.timing().map(|timing| timing.delay).unwrap_or_default();
 
         // The byte of a flight must have room for `OWED` beside the ticks.
         if keeps_delivered && delay.at_least == u8::MAX {
-            return Err(format!("on a duplicating network, `at_least` without `at_most` must be below {}", u8::MAX));
+            return Err(BuildError::Invalid(
+                "on a duplicating network, `at_least` without `at_most` must be below 255",
+            ));
         }
 
         // On other networks, the absence of a message shows that it has arrived.

@@ -17,6 +17,7 @@ use quorate_system::sort::Arrange;
 
 use super::group::Group;
 use crate::behaviour::MemberInfo;
+use crate::error::BuildError;
 
 /// Maximum number of cuts in a cluster. Each is a step of every state without a partition.
 const CUTS_MAX: usize = 1 << 12;
@@ -28,7 +29,7 @@ pub(crate) type Links = Vec<(usize, usize)>;
 ///
 /// # Errors
 /// If there are too many.
-pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, one_way: bool) -> Result<Vec<Links>, String> {
+pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, one_way: bool) -> Result<Vec<Links>, BuildError> {
     let directions = if one_way { 1 } else { 2 };
 
     // After each link, `cuts` has every subset of the links so far that is small enough. The first is the empty one,
@@ -51,7 +52,7 @@ pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, one_way: bool) -> Res
 ///
 /// # Errors
 /// If there are too many.
-pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Links>, String> {
+pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Links>, BuildError> {
     check_count(splits.len() * 2, "")?;
     Ok(sorted(splits.iter().flat_map(|sides| [leaving(sides, 0), leaving(sides, 1)]).collect()))
 }
@@ -65,10 +66,13 @@ fn leaving(sides: &[u8], side: u8) -> Links {
 ///
 /// # Errors
 /// If an entry is malformed, or the cut distinguishes nodes that `group` exchanges.
-pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&Group>) -> Result<Links, String> {
+pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&Group>) -> Result<Links, BuildError> {
     let mut cut = Links::new();
     for entry in entries {
-        cut.extend(of_entry(entry, members).map_err(|mistake| format!("`{entry}` in `partitions.cut`: {mistake}"))?);
+        cut.extend(
+            of_entry(entry, members)
+                .map_err(|mistake| BuildError::Cut { entry: entry.clone(), mistake: Box::new(mistake) })?,
+        );
     }
     cut.arrange();
     cut.dedup();
@@ -76,17 +80,20 @@ pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&G
     // This is the only cut, so each renaming must map it to itself. The exchanges generate all renamings.
     if group.is_some_and(|group| group.exchanges().iter().any(|exchange| image(&cut, group.sources(*exchange)) != cut))
     {
-        return Err("`partitions.cut` treats interchangeable nodes differently: remove the reduction `symmetry`".into());
+        return Err(BuildError::Unsupported(
+            "`partitions.cut` treats interchangeable nodes differently: remove the reduction `symmetry`",
+        ));
     }
     Ok(cut)
 }
 
 /// The directions that one entry names, such as `a, b -> c` or `a <-> *`.
-fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Links, String> {
+fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Links, BuildError> {
     // `<->` contains `->`, so it is looked for first.
     let is_mutual = entry.contains("<->");
     let sides = entry.split_once(if is_mutual { "<->" } else { "->" });
-    let (senders, receivers) = sides.ok_or("expected `A <-> B` for both directions, or `A -> B` for one")?;
+    let (senders, receivers) =
+        sides.ok_or(BuildError::Invalid("expected `A <-> B` for both directions, or `A -> B` for one"))?;
     let senders = nodes(senders, members)?;
     let receivers = nodes(receivers, members)?;
 
@@ -96,22 +103,23 @@ fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Links, String> {
         let is_backward = senders.contains(to) && receivers.contains(from);
         is_forward || (is_mutual && is_backward)
     });
-    if cut.is_empty() { Err("a node always reaches itself".to_owned()) } else { Ok(cut) }
+    if cut.is_empty() { Err(BuildError::Invalid("a node always reaches itself")) } else { Ok(cut) }
 }
 
 /// The nodes of one side of an arrow: names with commas between them, or `*`.
-fn nodes(side: &str, members: &[MemberInfo]) -> Result<Vec<usize>, String> {
+fn nodes(side: &str, members: &[MemberInfo]) -> Result<Vec<usize>, BuildError> {
     if side.trim() == "*" {
         return Ok((0..members.len()).collect());
     }
     side.split(',').map(|name| node_named(name.trim(), members)).collect()
 }
 
-fn node_named(name: &str, members: &[MemberInfo]) -> Result<usize, String> {
+fn node_named(name: &str, members: &[MemberInfo]) -> Result<usize, BuildError> {
     let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
-    names.iter().position(|known| *known == name).ok_or_else(|| match nearest(name, names.iter().copied()) {
-        Some(near) => format!("there is no node `{name}`; did you mean `{near}`?"),
-        None => format!("there is no node `{name}`; the nodes are {}", names.join(", ")),
+    names.iter().position(|known| *known == name).ok_or_else(|| BuildError::UnknownNode {
+        name: name.to_owned(),
+        nearest: nearest(name, names.iter().copied()).map(str::to_owned),
+        nodes: members.iter().map(|member| member.name.clone()).collect(),
     })
 }
 
@@ -133,9 +141,9 @@ fn sorted(mut cuts: Vec<Links>) -> Vec<Links> {
     cuts
 }
 
-fn check_count(count: usize, advice: &str) -> Result<(), String> {
+fn check_count(count: usize, advice: &'static str) -> Result<(), BuildError> {
     if count <= CUTS_MAX {
         return Ok(());
     }
-    Err(format!("there are more than {CUTS_MAX} ways to cut links: {advice}restrict `partitions` to a role with `of`"))
+    Err(BuildError::TooManyCuts { max: CUTS_MAX, advice })
 }

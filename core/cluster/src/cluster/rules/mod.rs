@@ -38,6 +38,7 @@ use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
 use crate::behaviour::{Mark, Outline};
+use crate::error::BuildError;
 use crate::model::{Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Topology, WithinSteps};
 
 /// By node: messages by their numbers in the behaviour.
@@ -59,14 +60,19 @@ impl Merged {
     ///
     /// # Errors
     /// If it lacks one of those.
-    pub(crate) fn as_declared(outline: &Outline, reductions: Reductions) -> Result<Self, String> {
+    pub(crate) fn as_declared(outline: &Outline, reductions: Reductions) -> Result<Self, BuildError> {
         if reductions.stale_messages {
             check_supported(outline.reductions.stale_messages, "stale-messages")?;
         }
 
         let groups = if reductions.symmetry {
             check_supported(outline.reductions.symmetry, "symmetry")?;
-            Some(outline.groups.clone().ok_or("this instance declares no members interchangeable")?)
+            Some(
+                outline
+                    .groups
+                    .clone()
+                    .ok_or(BuildError::Unsupported("this instance declares no members interchangeable"))?,
+            )
         } else {
             None
         };
@@ -105,7 +111,7 @@ impl Rules {
         environment: &Environment,
         merged: Merged,
         tracked: Option<Messages>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BuildError> {
         let edition = EditionRules::of(environment.interpretation.edition);
         let targets = Targets::new(outline, environment, edition)?;
         let layout = Layout::new(outline, environment, &targets, merged.pruning.is_some());
@@ -306,34 +312,36 @@ impl Rules {
 }
 
 /// Refuses an environment that lacks something which the protocol's declarations need.
-fn check_needs(outline: &Outline, environment: &Environment, has_timeouts: bool) -> Result<(), String> {
+fn check_needs(outline: &Outline, environment: &Environment, has_timeouts: bool) -> Result<(), BuildError> {
     // A connection delivers each message at most once.
     if !outline.connections.is_empty() && environment.network == NetworkKind::Duplicating {
-        return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
+        return Err(BuildError::Unsupported(
+            "this protocol has connections, which need the network `fifo` or `unordered`",
+        ));
     }
 
     // A message with a slot replaces earlier ones. The reductions that keep the messages themselves know no slots, and
     // decline both timeouts and ticks.
     if outline.marks.contains(&Mark::Slot) && !has_timeouts && environment.timing().is_none() {
-        return Err("the mark `slot` needs timed mode, or a budget of timeouts".to_owned());
+        return Err(BuildError::Unsupported("the mark `slot` needs timed mode, or a budget of timeouts"));
     }
 
     // The code converts ticks to times itself, so with another tick its clock and its timers would disagree.
     if let Some(ms) = outline.clock_tick_ms
         && environment.timing().is_none_or(|timing| timing.tick_ms != ms)
     {
-        return Err(format!("this model reads the clock, so it needs timed mode with its own tick of {ms} ms"));
+        return Err(BuildError::NeedsTick { tick_ms: ms });
     }
     Ok(())
 }
 
-fn check_supported(is_declared: bool, reduction: &str) -> Result<(), String> {
-    if is_declared { Ok(()) } else { Err(format!("this protocol does not support `{reduction}`")) }
+fn check_supported(is_declared: bool, reduction: &'static str) -> Result<(), BuildError> {
+    if is_declared { Ok(()) } else { Err(BuildError::UndeclaredReduction { reduction }) }
 }
 
 /// A *stale* message is one that its receiver will ignore forever. Leaving it out is sound only if its sole effect is
 /// to distinguish states, so this refuses each setting in which it has another.
-fn check_stale(environment: &Environment, has_connections: bool, has_timeouts: bool) -> Result<(), String> {
+fn check_stale(environment: &Environment, has_connections: bool, has_timeouts: bool) -> Result<(), BuildError> {
     let obstacle = if environment.network == NetworkKind::Fifo {
         "on a FIFO network a stale message blocks later ones"
     } else if has_connections {
@@ -349,5 +357,5 @@ fn check_stale(environment: &Environment, has_connections: bool, has_timeouts: b
     } else {
         return Ok(());
     };
-    Err(format!("`stale-messages` cannot be used here: {obstacle}"))
+    Err(BuildError::StaleMessages { obstacle: obstacle.to_owned() })
 }

@@ -12,6 +12,7 @@ use quorate_system::sort::Arrange;
 use quorate_system::system::Word;
 
 use super::links::{self, Links};
+use crate::error::BuildError;
 use crate::model::Partitions;
 
 /// Maximum number of splits in a cluster.
@@ -34,7 +35,7 @@ impl Splits {
     ///
     /// # Errors
     /// If there are too many.
-    pub(crate) fn new(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, String> {
+    pub(crate) fn new(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, BuildError> {
         let mut splits = Self::default();
         splits.extend(may_be_cut_off, partitions.sides, &mut Vec::new())?;
         Ok(splits)
@@ -44,7 +45,7 @@ impl Splits {
     ///
     /// # Errors
     /// If there are too many.
-    pub(super) fn shaped(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, String> {
+    pub(super) fn shaped(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, BuildError> {
         let cuts = match partitions.links {
             _ if !partitions.total.allows_any() => Vec::new(),
             Some(most) => links::of_links(may_be_cut_off, most, partitions.one_way)?,
@@ -65,7 +66,7 @@ impl Splits {
     }
 
     /// Adds the canonical splits in which the first nodes have the sides `begun`.
-    fn extend(&mut self, may_be_cut_off: &[bool], most_sides: u8, begun: &mut Vec<u8>) -> Result<(), String> {
+    fn extend(&mut self, may_be_cut_off: &[bool], most_sides: u8, begun: &mut Vec<u8>) -> Result<(), BuildError> {
         let node = begun.len();
         if node == may_be_cut_off.len() {
             return self.add(begun);
@@ -84,13 +85,12 @@ impl Splits {
     }
 
     /// Adds a split, unless it has all nodes on one side.
-    fn add(&mut self, sides: &[u8]) -> Result<(), String> {
+    fn add(&mut self, sides: &[u8]) -> Result<(), BuildError> {
         if sides.iter().any(|side| *side > 0) {
             self.sides.push(sides.into());
         }
         if self.sides.len() > SPLITS_MAX {
-            let count = sides.len();
-            return Err(format!("{count} nodes have too many partitions: restrict `partitions` to a role with `of`"));
+            return Err(BuildError::TooManyPartitions { node_count: sides.len() });
         }
         Ok(())
     }
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn too_many_are_refused() {
         let partitions = Partitions { total: Budget::Unlimited, ..Partitions::default() };
-        assert!(Splits::new(&[true; 70], &partitions).unwrap_err().contains("70 nodes"));
+        assert!(Splits::new(&[true; 70], &partitions).unwrap_err().to_string().contains("70 nodes"));
         let one = [true].into_iter().chain([false; 69]).collect::<Vec<_>>();
         assert_eq!(Splits::new(&one, &partitions).unwrap().count(), 1);
     }

@@ -9,6 +9,7 @@
 
 use super::edition::EditionRules;
 use crate::behaviour::{MemberInfo, Outline};
+use crate::error::BuildError;
 use crate::model::{Budget, Clocks, Countdown, Delay, Environment, Pauses, Time};
 
 /// Which nodes a fault may hit, by node.
@@ -41,7 +42,7 @@ impl Targets {
     ///
     /// # Errors
     /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
-    pub(crate) fn new(outline: &Outline, environment: &Environment, edition: EditionRules) -> Result<Self, String> {
+    pub(crate) fn new(outline: &Outline, environment: &Environment, edition: EditionRules) -> Result<Self, BuildError> {
         let members = &outline.members;
         let Environment {
             loss,
@@ -61,10 +62,10 @@ impl Targets {
         // If no node may be down, none may crash.
         let crashes_total = if crashes.at_once.allows_any() { crashes.total } else { Budget::NEVER };
         if !crashes_total.allows_any() && (lost_saves.total.allows_any() || torn_saves.total.allows_any()) {
-            return Err("lost and torn saves need crashes: set a crash budget".to_owned());
+            return Err(BuildError::NeedsCrashes { faults: "lost and torn saves" });
         }
         if partitions.total.allows_any() && partitions.sides < 2 {
-            return Err(format!("a partition needs at least 2 sides, not {}", partitions.sides));
+            return Err(BuildError::TooFewSides { sides: partitions.sides });
         }
         check_time(&environment.time, pauses)?;
         check_partitions(environment)?;
@@ -143,7 +144,7 @@ fn counting_down(outline: &Outline, environment: &Environment, edition: EditionR
 
 /// Refuses a partition with two shapes, or with a longest duration that nothing could enforce. Without a budget its
 /// settings play no part.
-fn check_partitions(environment: &Environment) -> Result<(), String> {
+fn check_partitions(environment: &Environment) -> Result<(), BuildError> {
     let partitions = &environment.partitions;
     let has_shape =
         partitions.links.is_some() || partitions.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
@@ -151,52 +152,62 @@ fn check_partitions(environment: &Environment) -> Result<(), String> {
     let mistake = match (partitions.links, partitions.longest) {
         _ if !partitions.total.allows_any() => return Ok(()),
         _ if !partitions.cut.is_empty() && has_shape => {
-            "`partitions.cut` names the links itself: remove `links`, `one_way`, `sides` and `of`"
+            BuildError::Invalid("`partitions.cut` names the links itself: remove `links`, `one_way`, `sides` and `of`")
         }
-        (Some(0), _) => "`partitions.links` must be at least 1",
-        (_, Some(0)) => "`partitions.longest` must be at least 1",
-        (Some(_), _) if partitions.sides > 2 => "a partition with `links` has no sides: remove `sides`",
-        _ if partitions.one_way && partitions.sides > 2 => "a one-way partition has 2 sides: remove `sides`",
-        (_, Some(_)) if environment.timing().is_none() => "`partitions.longest` needs timed mode",
-        (_, Some(_)) if !partitions.heal => "`partitions.longest` and `heal = false` exclude each other",
+        (Some(0), _) => BuildError::Zero { key: "partitions.links" },
+        (_, Some(0)) => BuildError::Zero { key: "partitions.longest" },
+        (Some(_), _) if partitions.sides > 2 => {
+            BuildError::Invalid("a partition with `links` has no sides: remove `sides`")
+        }
+        _ if partitions.one_way && partitions.sides > 2 => {
+            BuildError::Invalid("a one-way partition has 2 sides: remove `sides`")
+        }
+        (_, Some(_)) if environment.timing().is_none() => BuildError::NeedsTime { key: "partitions.longest" },
+        (_, Some(_)) if !partitions.heal => {
+            BuildError::Invalid("`partitions.longest` and `heal = false` exclude each other")
+        }
         _ => return Ok(()),
     };
-    Err(mistake.to_owned())
+    Err(mistake)
 }
 
 /// A power failure is a crash that loses the unsynced parts of the storage, so it needs both crashes and parts.
-fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String> {
+fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), BuildError> {
     let mistake = if outline.storage_parts.is_empty() {
-        "a power failure loses nothing here, because the model does not say what needs a sync, with `storage_parts` in Rust \
-         or `buffered=True` in Python: use `lost_saves`"
+        BuildError::Unsupported(
+            "a power failure loses nothing here, because the model does not say what needs a sync, with `storage_parts` in Rust \
+         or `buffered=True` in Python: use `lost_saves`",
+        )
     } else if !crashes.allows_any() {
-        "power failures need crashes: set a crash budget"
+        BuildError::NeedsCrashes { faults: "power failures" }
     } else {
         return Ok(());
     };
-    Err(mistake.to_owned())
+    Err(mistake)
 }
 
 /// Refuses durations without ticks, an empty range of delays, and clocks whose bounds have no meaning.
-fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
+fn check_time(time: &Time, pauses: &Pauses) -> Result<(), BuildError> {
     let Time::Timed(timing) = time else {
         let longest = pauses.longest.filter(|_| pauses.total.allows_any());
-        return longest.map_or(Ok(()), |_| Err("`pauses.longest` needs timed mode".to_owned()));
+        return longest.map_or(Ok(()), |_| Err(BuildError::NeedsTime { key: "pauses.longest" }));
     };
 
     if timing.tick_ms == 0 {
-        return Err("`tick_ms` must be at least 1".to_owned());
+        return Err(BuildError::Zero { key: "tick_ms" });
     }
     if let Delay { at_least, at_most: Some(at_most) } = timing.delay
         && at_most < at_least
     {
-        return Err(format!("the minimum delay ({at_least} ticks) exceeds the maximum ({at_most})"));
+        return Err(BuildError::EmptyDelay { at_least, at_most });
     }
 
     match timing.clocks {
-        Clocks::Skewed { ticks: 0 } => Err("`skew` must be at least 1: omit it for perfect clocks".to_owned()),
+        Clocks::Skewed { ticks: 0 } => {
+            Err(BuildError::Invalid("`skew` must be at least 1: omit it for perfect clocks"))
+        }
         Clocks::Drifting { one_tick_in: 0 | 1 } => {
-            Err("`drift_one_in` must be at least 2, or a clock could stop".to_owned())
+            Err(BuildError::Invalid("`drift_one_in` must be at least 2, or a clock could stop"))
         }
         Clocks::Perfect | Clocks::Skewed { .. } | Clocks::Drifting { .. } => Ok(()),
     }
@@ -204,11 +215,11 @@ fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
 
 /// By node: whether a fault with this budget may hit it. No roles means all. A misspelt role is refused even without a
 /// budget.
-fn aimed(members: &[MemberInfo], budget: Budget, of_roles: &[String]) -> Result<Vec<bool>, String> {
+fn aimed(members: &[MemberInfo], budget: Budget, of_roles: &[String]) -> Result<Vec<bool>, BuildError> {
     let mut roles: Vec<&str> = members.iter().map(|member| member.role).collect();
     roles.dedup();
     if let Some(unknown) = of_roles.iter().find(|role| !roles.contains(&role.as_str())) {
-        return Err(format!("a fault targets unknown role `{unknown}`; the roles are {}", roles.join(", ")));
+        return Err(BuildError::UnknownRole { name: unknown.clone(), roles });
     }
 
     let is_named = members.iter().map(|member| of_roles.is_empty() || of_roles.iter().any(|role| role == member.role));

@@ -3,6 +3,8 @@
 //! They are checked on all values that occurred in the search, and that is all that their proofs by induction need. If
 //! something is not true, the search decides nothing.
 
+use quorate_system::system::Unsound;
+
 use super::ShouldContinue;
 use super::stale::not_stale;
 use super::symmetry::not_symmetric;
@@ -13,7 +15,7 @@ use crate::cluster::nodes::{Logged, entries};
 ///
 /// # Errors
 /// Describes a declaration that does not hold.
-pub(crate) fn confirm_reductions(judge: &Judge, should_continue: ShouldContinue<'_>) -> Result<bool, String> {
+pub(crate) fn confirm_reductions(judge: &Judge, should_continue: ShouldContinue<'_>) -> Result<bool, Unsound> {
     let graphs = judge.graphs();
     let rules = judge.rules();
     if !rules.drops_stale() && rules.group().is_none() {
@@ -24,5 +26,5 @@ pub(crate) fn confirm_reductions(judge: &Judge, should_continue: ShouldContinue<
     let wrong = rules.group().and_then(|group| not_symmetric(judge, group, &log, should_continue));
     let wrong = wrong
         .or_else(|| (rules.drops_stale() && should_continue()).then(|| not_stale(graphs, &log, should_continue))?);
-    wrong.map_or_else(|| Ok(should_continue()), Err)
+    wrong.map_or_else(|| Ok(should_continue()), |report| Err(Unsound::Reduction { report }))
 }

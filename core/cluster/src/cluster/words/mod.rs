@@ -28,7 +28,7 @@ use parking_lot::Mutex;
 use quorate_system::store::memo::PairMemo;
 use quorate_system::store::table::Table;
 use quorate_system::store::{Interner, Pages, PairInterner, Slots};
-use quorate_system::system::Word;
+use quorate_system::system::{RestoreError, Word};
 
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
@@ -346,7 +346,7 @@ impl Words {
 
     /// Fills the tables of a new cluster with what [`save`](Self::save) has written, so that each word has its old
     /// meaning.
-    pub(crate) fn restore(&self, reader: Reader<'_>) -> Result<(), String> {
+    pub(crate) fn restore(&self, reader: Reader<'_>) -> Result<(), RestoreError> {
         self.graphs.restore(
             reader,
             [&|node, reader| restore_lists(&self.nodes[node].inboxes, reader), &|node, reader| {

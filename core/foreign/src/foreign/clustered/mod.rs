@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use parking_lot::Mutex;
 use quorate_cluster::cluster::{
-    AnyCluster, AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, parameter_values,
-    real_form,
+    AnyCluster, AssumptionCard, BuildError, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles,
+    parameter_values, real_form,
 };
 use quorate_cluster::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use quorate_system::running::caught;
@@ -18,7 +18,7 @@ use serde_json::json;
 
 pub use self::model::{Boundary, ClusteredModel, DeclaredReads};
 
-type Build = dyn Fn(&[ParamValue]) -> Result<ClusteredModel, String> + Send + Sync;
+type Build = dyn Fn(&[ParamValue]) -> Result<ClusteredModel, BuildError> + Send + Sync;
 
 /// The catalogue's line for an `ActorModel`.
 pub struct ActorEntry {
@@ -27,7 +27,7 @@ pub struct ActorEntry {
     build: Box<Build>,
     overflow_probe: Option<fn() -> u8>,
     /// By the values of the parameters.
-    built: Mutex<BTreeMap<Vec<ParamValue>, Result<ClusteredModel, String>>>,
+    built: Mutex<BTreeMap<Vec<ParamValue>, Result<ClusteredModel, BuildError>>>,
 }
 
 impl ActorEntry {
@@ -41,20 +41,21 @@ impl ActorEntry {
         Self { name, parameters, build, overflow_probe, built: Mutex::default() }
     }
 
-    fn with_values(&self, values: Vec<ParamValue>) -> Result<ClusteredModel, String> {
+    fn with_values(&self, values: Vec<ParamValue>) -> Result<ClusteredModel, BuildError> {
         let build = |values: &Vec<ParamValue>| {
-            caught(|| (self.build)(values)).map_err(|panic| format!("building the model panicked: {panic}"))?
+            caught(|| (self.build)(values))
+                .map_err(|panic| BuildError::Panicked { activity: "building the model", panic })?
         };
         self.built.lock().entry(values).or_insert_with_key(build).clone()
     }
 
-    fn model(&self, instance: &Instance) -> Result<ClusteredModel, String> {
+    fn model(&self, instance: &Instance) -> Result<ClusteredModel, BuildError> {
         if let Some(name) = instance.deviations.first() {
-            return Err(format!("there is no deviation `{name}`"));
+            return Err(BuildError::Unknown { noun: "deviation", name: name.clone(), nearest: None });
         }
         let model = self.with_values(parameter_values(&self.parameters, instance)?)?;
         if model.erased.properties != self.properties() {
-            return Err("the model must have the same properties for all parameters".to_owned());
+            return Err(BuildError::Misdeclared("the model must have the same properties for all parameters"));
         }
         Ok(model)
     }
@@ -86,7 +87,7 @@ impl Entry for ActorEntry {
         Vec::new()
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         let model = self.model(instance)?;
         let mut roles: IndexMap<&'static str, usize> = IndexMap::new();
         model.erased.members.iter().for_each(|member| *roles.entry(member.role).or_default() += 1);
@@ -105,15 +106,20 @@ impl Entry for ActorEntry {
         Some(faults.to_string())
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, None, reductions)?))
     }
 
-    fn build_for(&self, names: &[String], instance: &Instance, with: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_for(
+        &self,
+        names: &[String],
+        instance: &Instance,
+        with: Reductions,
+    ) -> Result<Box<dyn Explain>, BuildError> {
         Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, Some(names), with)?))
     }
 
-    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
         real_form(&self.model(instance)?.erased, &instance.environment, properties, Reductions::NONE)
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use quorate_cluster::behaviour::actors::{ErasedModel, Link, Shared};
 use quorate_cluster::behaviour::{MemberInfo, Reads};
+use quorate_cluster::cluster::BuildError;
 use quorate_cluster::model::Environment;
 use quorate_system::store::static_name;
 use quorate_system::system::PropertySet;
@@ -89,7 +90,7 @@ impl ClusteredModel {
         model: &Arc<ActorModel<A, C, H>>,
         declared: &DeclaredReads,
         boundary: Boundary,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BuildError> {
         let message = |it: Envelope<A::Msg>| -> (Link, Shared) { ([it.src.into(), it.dst.into()], Arc::new(it.msg)) };
         let properties = cards(model.properties.iter().map(|it| (it.name, kind_of(&it.expectation))).collect())?;
         let erased = ErasedModel {
@@ -104,7 +105,7 @@ impl ClusteredModel {
             trials: Default::default(),
         };
         match erased.initial_messages.iter().flat_map(|(link, _)| link).find(|id| **id >= erased.members.len()) {
-            Some(id) => Err(format!("`init_network` uses the id {id}, which no actor has: add an actor with that id")),
+            Some(&id) => Err(BuildError::UnknownActor { id }),
             None => Ok(Self { erased: Arc::new(erased), environment: environment(model) }),
         }
     }

@@ -3,12 +3,10 @@
 use std::sync::OnceLock;
 
 use quorate_cluster::cluster::{
-    AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, deviation_places,
+    AssumptionCard, BuildError, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, deviation_places,
     parameter_values,
 };
-use quorate_cluster::model::{
-    DeviationCard, Environment, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions,
-};
+use quorate_cluster::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use quorate_system::hash_maps::{self, Repeats, watch};
 use quorate_system::running::{caught, key};
 use quorate_system::system::{Explain, Fairness, ObservableCard, PropertyCard};
@@ -32,7 +30,7 @@ pub struct DesignEntry {
     build: Box<Build>,
     overflow_probe: fn() -> u8,
     /// The properties with the default parameters.
-    cards: OnceLock<Result<Vec<PropertyCard>, String>>,
+    cards: OnceLock<Result<Vec<PropertyCard>, BuildError>>,
 }
 
 impl DesignEntry {
@@ -54,15 +52,16 @@ impl DesignEntry {
         }
     }
 
-    fn design(&self, values: &[ParamValue], deviations: &[usize]) -> Result<Parts, String> {
-        caught(|| (self.build)(values, deviations)).map_err(|panic| format!("building the model panicked: {panic}"))
+    fn design(&self, values: &[ParamValue], deviations: &[usize]) -> Result<Parts, BuildError> {
+        caught(|| (self.build)(values, deviations))
+            .map_err(|panic| BuildError::Panicked { activity: "building the model", panic })
     }
 
-    fn design_of(&self, instance: &Instance) -> Result<Parts, String> {
+    fn design_of(&self, instance: &Instance) -> Result<Parts, BuildError> {
         self.design(&parameter_values(&self.parameters, instance)?, &deviation_places(self.deviations, instance)?)
     }
 
-    fn default_cards(&self) -> Result<&[PropertyCard], &String> {
+    fn default_cards(&self) -> Result<&[PropertyCard], &BuildError> {
         let compute = || {
             let defaults = Vec::from_iter(self.parameters.iter().map(|parameter| parameter.domain.default_value()));
             let (_, Declaration { claims, fairness, .. }) = self.design(&defaults, &[])?;
@@ -77,18 +76,18 @@ impl DesignEntry {
         instance: &Instance,
         selected: Option<&[String]>,
         reductions: Reductions,
-    ) -> Result<Box<dyn Explain>, String> {
+    ) -> Result<Box<dyn Explain>, BuildError> {
         if instance.environment.needs_nodes() {
-            return Err(format!("`{}` {}", self.name, Environment::WITHOUT_NODES));
+            return Err(BuildError::FaultsNeedNodes { protocol: self.name });
         }
         if reductions.stale_messages {
-            return Err(format!("`{}` has no nodes, and so no stale messages", self.name));
+            return Err(BuildError::StaleMessagesNeedNodes { protocol: self.name });
         }
 
         let (design, has_maps) = watch(|| self.design_of(instance));
         let (code, Declaration { claims, representative, fairness }) = design?;
         if reductions.symmetry && representative.is_none() {
-            return Err(format!("`{}` declares no symmetry: add one with `Design::symmetry`", self.name));
+            return Err(BuildError::NoSymmetry { protocol: self.name });
         }
 
         let safety = Safety::of(&claims);
@@ -100,9 +99,10 @@ impl DesignEntry {
 
         let (machine, starts_with_maps) =
             watch(|| caught(|| Machine::new(code, safety, representative, fairness, key(self.name))));
-        let machine = machine.map_err(|panic| format!("computing the initial states panicked: {panic}"))?;
+        let machine =
+            machine.map_err(|panic| BuildError::Panicked { activity: "computing the initial states", panic })?;
         if machine.initial.is_empty() {
-            return Err(format!("`{}` has no initial state within its boundary, so nothing can be checked", self.name));
+            return Err(BuildError::NoInitialState { protocol: self.name });
         }
         require_determinism(&machine)?;
 
@@ -114,8 +114,8 @@ impl DesignEntry {
     }
 
     /// Specs and command lines name properties before they have an instance.
-    fn require_default_properties(&self, cards: &[PropertyCard]) -> Result<(), String> {
-        let usual = self.default_cards()?;
+    fn require_default_properties(&self, cards: &[PropertyCard]) -> Result<(), BuildError> {
+        let usual = self.default_cards().map_err(BuildError::clone)?;
         let is_in = |card: &PropertyCard, others: &[PropertyCard]| {
             others.iter().any(|other| (&other.name, other.kind) == (&card.name, card.kind))
         };
@@ -123,11 +123,7 @@ impl DesignEntry {
         let mut differing = cards.iter().chain(usual).filter(|card| !is_in(card, cards) || !is_in(card, usual));
         match differing.next() {
             None => Ok(()),
-            Some(card) => Err(format!(
-                "the model has `{}` only with some parameters or deviations. It must have the same properties with all: \
-                 keep the property, and make its condition true where it does not apply",
-                card.name
-            )),
+            Some(card) => Err(BuildError::OccasionalProperty { name: card.name.clone() }),
         }
     }
 }
@@ -158,15 +154,20 @@ impl Entry for DesignEntry {
         Vec::new()
     }
 
-    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         self.design_of(instance).map(|_| (NetworkKind::default(), Roles::new()))
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         self.system(instance, None, reductions)
     }
 
-    fn build_for(&self, names: &[String], instance: &Instance, with: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_for(
+        &self,
+        names: &[String],
+        instance: &Instance,
+        with: Reductions,
+    ) -> Result<Box<dyn Explain>, BuildError> {
         self.system(instance, Some(names), with)
     }
 

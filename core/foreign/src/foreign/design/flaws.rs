@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use quorate_cluster::cluster::BuildError;
 use quorate_cluster::debug_text::text_of;
 use quorate_system::cancel;
 use quorate_system::hash_maps::REPEATS_MAX;
 use quorate_system::refusal::Refusal;
 use quorate_system::running::quietly;
-use quorate_system::system::Level;
+use quorate_system::system::{Level, Unsound};
 use rustc_hash::FxHashMap;
 
 use super::declaration::Fair;
@@ -22,14 +23,15 @@ const REPEATED_STATES_MAX: usize = 64;
 ///
 /// # Errors
 /// With a state that has not.
-pub(super) fn require_determinism(machine: &Machine) -> Result<(), String> {
+pub(super) fn require_determinism(machine: &Machine) -> Result<(), BuildError> {
     let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned());
     let mut done_count = 0;
 
     // After a signal no search follows, and this test can take long if states are large.
     while let Some(stage) = stages.get(done_count).filter(|_| !cancel::is_signalled()).cloned() {
         let first = hashes_of_successors(machine, &stage, Unchanged::Dropped);
-        require_one_result(machine, &stage, Unchanged::Dropped, &first, 1).map_err(|refusal| refusal.to_string())?;
+        require_one_result(machine, &stage, Unchanged::Dropped, &first, 1)
+            .map_err(|refusal| BuildError::Nondeterministic(Box::new(refusal)))?;
 
         if stages.len() < REPEATED_STATES_MAX {
             for_each_successor(machine, &stage, |next| {
@@ -103,18 +105,18 @@ fn varying_action(machine: &Machine, stage: &Stage) -> Option<String> {
 /// # Errors
 /// If it has panicked, or has given one class two levels. Those would count as two classes, which is more fairness than
 /// either level gives.
-pub(super) fn require_consistent_fairness<'a>(classes: impl Iterator<Item = &'a Fair>) -> Result<(), String> {
+pub(super) fn require_consistent_fairness<'a>(classes: impl Iterator<Item = &'a Fair>) -> Result<(), Unsound> {
     let mut levels = FxHashMap::default();
     let mut mistakes = Vec::new();
 
     for Fair { level, class, failure } in classes {
         if let Some(failure) = failure {
-            mistakes.push(format!("the function given to `fair` {failure}"));
+            mistakes.push(Unsound::FairFailed { failure: failure.to_string() });
         } else if *level >= Level::Weak && *levels.entry(class).or_insert(level) != level {
-            mistakes.push(format!("the class {class} is both weakly and strongly fair: give it one level"));
+            mistakes.push(Unsound::TwoLevels { class: class.to_string() });
         }
     }
 
     // Threads find the classes in any order.
-    mistakes.into_iter().min().map_or(Ok(()), Err)
+    mistakes.into_iter().min_by_key(Unsound::to_string).map_or(Ok(()), Err)
 }

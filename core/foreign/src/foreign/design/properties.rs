@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use quorate_cluster::cluster::handlers_behave;
+use quorate_cluster::cluster::{BuildError, handlers_behave};
 use quorate_system::refusal::Breakdown;
 use quorate_system::running::{attempt, quietly};
 use quorate_system::system::{Evidence, Fairness, PropertyCard, PropertyKind, PropertySet, ShowsIn};
@@ -171,12 +171,11 @@ fn needs_watching(kind: PropertyKind) -> bool {
 impl Properties {
     /// # Errors
     /// If there are too many, or a witness is stated for each member of a set.
-    pub(super) fn new(all: Vec<Claim>, fairness: Fairness) -> Result<Self, String> {
+    pub(super) fn new(all: Vec<Claim>, fairness: Fairness) -> Result<Self, BuildError> {
         let mut claims: Vec<Vec<Claim>> = Vec::new();
         for claim in all {
             if claim.kind.is_witness() && !claim.members.is_empty() {
-                let name = claim.name;
-                return Err(format!("`{name}` is a `sometimes` property within `for_each`: state it once, outside"));
+                return Err(BuildError::WitnessForEach { name: claim.name });
             }
             match claims.iter_mut().find(|others| others[0].is_of_same_property(&claim)) {
                 Some(others) => others.push(claim),

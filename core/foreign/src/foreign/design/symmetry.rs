@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use quorate_cluster::debug_text::text_of;
 use quorate_system::parallel;
 use quorate_system::rng::WalkRng;
-use quorate_system::system::{PropertyKind, PropertySet, ShowsIn};
+use quorate_system::system::{PropertyKind, PropertySet, ShowsIn, Unsound};
 use rustc_hash::FxHashMap;
 
 use super::actions::Action;
@@ -43,9 +43,9 @@ const COMPARED_TOGETHER: usize = 32;
 #[derive(Default)]
 pub(super) struct SymmetryTest {
     /// The smallest flaw that the search has met. The first would depend on the threads.
-    flaw: Mutex<Option<String>>,
+    flaw: Mutex<Option<Unsound>>,
     /// The result of the states near the start, once all are compared: whether the model has no others.
-    first_states: OnceLock<Result<bool, String>>,
+    first_states: OnceLock<Result<bool, Unsound>>,
 }
 
 /// A step, as far as a symmetry must keep it.
@@ -73,19 +73,19 @@ struct Comparison<'a> {
 
 /// Why a comparison has not succeeded.
 enum Failure {
-    Flaw(String),
+    Flaw(Unsound),
     /// A limit has ended it.
     Cut,
 }
 
-impl From<String> for Failure {
-    fn from(flaw: String) -> Self {
+impl From<Unsound> for Failure {
+    fn from(flaw: Unsound) -> Self {
         Self::Flaw(flaw)
     }
 }
 
 /// The result of a comparison, which is `None` if it was cut.
-fn unless_cut<T>(result: Result<T, Failure>) -> Result<Option<T>, String> {
+fn unless_cut<T>(result: Result<T, Failure>) -> Result<Option<T>, Unsound> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(Failure::Flaw(flaw)) => Err(flaw),
@@ -123,15 +123,24 @@ impl SymmetryTest {
         representative
     }
 
-    fn record(&self, flaw: String) {
+    fn record(&self, flaw: Unsound) {
         let mut smallest = self.flaw.lock();
-        if smallest.as_ref().is_none_or(|other| (flaw.len(), &flaw) < (other.len(), other)) {
+        let size = |flaw: &Unsound| {
+            let report = flaw.to_string();
+            (report.len(), report)
+        };
+        if smallest.as_ref().is_none_or(|other| size(&flaw) < size(other)) {
             *smallest = Some(flaw);
         }
     }
 
     /// Compares one stage with its representative in full.
-    pub(super) fn compare(&self, machine: &Machine, properties: &Properties, stage: &Arc<Stage>) -> Result<(), String> {
+    pub(super) fn compare(
+        &self,
+        machine: &Machine,
+        properties: &Properties,
+        stage: &Arc<Stage>,
+    ) -> Result<(), Unsound> {
         unless_cut(Comparison { machine, properties, should_continue: &|| true }.compare(stage)).map(drop)
     }
 
@@ -145,7 +154,7 @@ impl SymmetryTest {
         properties: &Properties,
         state_count: usize,
         should_continue: &(dyn Fn() -> bool + Sync),
-    ) -> Result<bool, String> {
+    ) -> Result<bool, Unsound> {
         let comparison = Comparison { machine, properties, should_continue };
         if self.first_states.get().is_none() {
             let Some(result) = unless_cut(comparison.compare_first_states()).transpose() else { return Ok(false) };
@@ -337,7 +346,7 @@ impl Comparison<'_> {
         if are_relevant { findings } else { findings.without(of_deadlocks) }
     }
 
-    fn compare_findings(&self, stage: &Arc<Stage>, representative: &Arc<Stage>) -> Result<(), String> {
+    fn compare_findings(&self, stage: &Arc<Stage>, representative: &Arc<Stage>) -> Result<(), Unsound> {
         let own = self.findings(stage);
         let theirs = self.findings(representative);
         let Some(ix) = own.without(theirs).union(theirs.without(own)).iter().next() else { return Ok(()) };
@@ -347,9 +356,11 @@ impl Comparison<'_> {
         Err(flaw(stage, representative, &format!("the condition of `{}` is true only in the {ordinal}", card.name)))
     }
 
-    fn representative(&self, stage: &Arc<Stage>) -> Result<Arc<Stage>, String> {
+    fn representative(&self, stage: &Arc<Stage>) -> Result<Arc<Stage>, Unsound> {
         self.machine.representative(stage).map_err(|breakdown| {
-            format!("the function of the symmetry {}\n  state: {}", breakdown.predicate(), text_of(stage.state()))
+            let report =
+                format!("the function of the symmetry {}\n  state: {}", breakdown.predicate(), text_of(stage.state()));
+            Unsound::Reduction { report }
         })
     }
 }
@@ -357,10 +368,11 @@ impl Comparison<'_> {
 const NOT_CANONICAL: &str = "Either the model treats the members differently, \
                              or the function does not return one state for all renamings of a state";
 
-fn flaw(stage: &Arc<Stage>, representative: &Arc<Stage>, difference: &str) -> String {
+fn flaw(stage: &Arc<Stage>, representative: &Arc<Stage>, difference: &str) -> Unsound {
     let [state, representative] = [stage, representative].map(|stage| text_of(stage.state()));
-    format!(
+    let report = format!(
         "the symmetry is wrong: these two states count as one, but {difference}\n  \
          state:          {state}\n  representative: {representative}"
-    )
+    );
+    Unsound::Reduction { report }
 }

@@ -16,8 +16,9 @@ use quorate_system::store::Interner;
 use quorate_system::store::table::Table;
 use quorate_system::system::{
     ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation, PathConfirmation,
-    PropertyCard, PropertyConditions, PropertyKind, PropertySet, ResourceUsage, SavedTables, SearchInternals, ShowsIn,
-    StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity, Word, WorkMeter,
+    PropertyCard, PropertyConditions, PropertyKind, PropertySet, ResourceUsage, RestoreError, SavedTables,
+    SearchInternals, ShowsIn, StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Unsound, Vacuity, Word,
+    WorkMeter,
 };
 
 use super::actions::{Action, USUAL_ACTIONS};
@@ -417,7 +418,7 @@ impl Merging for DesignSystem {
 }
 
 impl Confirmation for DesignSystem {
-    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, Unsound> {
         require_consistent_fairness(self.known_classes())?;
 
         let Some(test) = &self.symmetry else { return Ok(true) };
@@ -439,7 +440,7 @@ impl Confirmation for DesignSystem {
 }
 
 impl PathConfirmation for DesignSystem {
-    fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
+    fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), Unsound> {
         let Some(test) = &self.symmetry else { return Ok(()) };
         states.iter().try_for_each(|state| test.compare(self.machine(), &self.properties, &self.states.get(state[0])))
     }
@@ -452,7 +453,7 @@ impl SavedTables for DesignSystem {
         (!has_flaw).then(|| saved::save(&self.states))
     }
 
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), RestoreError> {
         self.states.log.forget();
 
         // The search evaluates all states again, and would have to rebuild them a second time.

@@ -6,7 +6,7 @@
 use quorate_cluster::debug_text::text_of;
 use quorate_system::cancel;
 use quorate_system::store::long_hash_of;
-use quorate_system::system::Word;
+use quorate_system::system::{RestoreError, Word};
 
 use super::{INITIAL, Keep, NewStage, Origin, States};
 use crate::foreign::fingerprint::Encoder;
@@ -16,8 +16,6 @@ use crate::foreign::stage::Stage;
 const WITH_HASHES: [u32; 2] = [INITIAL, u32::MAX];
 /// In the step of an origin: the state has waited to be expanded.
 const WAITS: u32 = 1 << 31;
-
-const CHANGED: &str = "the model has changed since this checkpoint was written";
 
 /// What a checkpoint has of one state.
 struct SavedState {
@@ -47,8 +45,12 @@ fn hash_of_text(state: &Stage) -> u32 {
 ///
 /// A state is dropped once its children are rebuilt. Only those stay that the search expands next: the ones that have
 /// waited, and their parents, because it repeats an unfinished level.
-pub(in crate::foreign) fn restore(states: &States, saved: &[u32], visit: impl Fn(&[NewStage])) -> Result<bool, String> {
-    let mut child_counts = child_counts(saved).ok_or(CHANGED)?;
+pub(in crate::foreign) fn restore(
+    states: &States,
+    saved: &[u32],
+    visit: impl Fn(&[NewStage]),
+) -> Result<bool, RestoreError> {
+    let mut child_counts = child_counts(saved).ok_or(RestoreError::ModelChanged)?;
 
     for (number, SavedState { origin, waits, low_hash }) in (0..).zip(read(saved)) {
         cancel::point_at(number as usize);
@@ -60,7 +62,7 @@ pub(in crate::foreign) fn restore(states: &States, saved: &[u32], visit: impl Fn
         };
         let fits = |state: &Stage| has_hash(state) || low_hash == Some(hash_of_text(state));
         let before = (origin.from != INITIAL).then(|| states.get(origin.from));
-        let state = states.derivation.derive(before.as_ref(), origin.step, &fits).ok_or(CHANGED)?;
+        let state = states.derivation.derive(before.as_ref(), origin.step, &fits).ok_or(RestoreError::ModelChanged)?;
 
         let keep = if origin.from == INITIAL || !has_hash(&state) {
             Keep::Always
@@ -71,7 +73,7 @@ pub(in crate::foreign) fn restore(states: &States, saved: &[u32], visit: impl Fn
         };
         let numbered = states.number_all(origin.from, vec![(origin.step, state)], keep);
         if numbered.numbers != [number] {
-            return Err(CHANGED.to_owned());
+            return Err(RestoreError::ModelChanged);
         }
         visit(&numbered.new);
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use indexmap::IndexMap;
-use quorate_cluster::cluster::{AnyCluster, AssumptionCard, Entry, Instance, Roles, entry};
+use quorate_cluster::cluster::{AnyCluster, AssumptionCard, BuildError, Entry, Instance, Roles, entry};
 use quorate_cluster::model::{
     CallFact, Cause, DeviationCard, Deviations, Environment, Facts, NetworkKind, NoDeviation, Operations, ParamValue,
     Parameter, Params, Property, Protocol, ProtocolInfo, Reductions, Roster, Sequential, Step,
@@ -64,7 +64,7 @@ impl Replay {
     ///
     /// # Errors
     /// If the calls have more processes than a cluster can have.
-    pub fn code(&self) -> Result<String, String> {
+    pub fn code(&self) -> Result<String, BuildError> {
         let protocol = Clients::CARD.name.to_owned();
         let environment = Environment::default();
         let instance = Instance { protocol, params: IndexMap::new(), deviations: Vec::new(), environment };
@@ -111,11 +111,11 @@ impl Entry for Replay {
         Vec::new()
     }
 
-    fn shape(&self, _: &Instance) -> Result<(NetworkKind, Roles), String> {
+    fn shape(&self, _: &Instance) -> Result<(NetworkKind, Roles), BuildError> {
         Ok((self.clients.network(), vec![("client", self.clients.scripts.len())]))
     }
 
-    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
         Ok(Box::new(AnyCluster::reduced(self.clients.clone(), &instance.environment, reductions)?))
     }
 }

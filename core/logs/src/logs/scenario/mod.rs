@@ -37,3 +37,4 @@ mod source;
 pub use self::misfit::Misfit;
 pub use self::search::search_along;
 pub use self::source::Scenario;
+pub use self::source::ScenarioError;

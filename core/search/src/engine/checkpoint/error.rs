@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use quorate_system::system::RestoreError;
+
 /// Why a checkpoint cannot be resumed or written.
 #[derive(Debug, thiserror::Error)]
 pub enum CheckpointError {
@@ -36,6 +38,14 @@ pub enum CheckpointError {
         /// The cause.
         reason: String,
     },
+    /// The checkpoint does not fit the code that runs now.
+    #[error("{}: {reason}; resume with the program that wrote it, or delete it to start over", path.display())]
+    Changed {
+        /// The folder.
+        path: PathBuf,
+        /// The cause.
+        reason: RestoreError,
+    },
     /// Another run writes its checkpoints there.
     #[error("{}: another run is using this folder; wait for it, or choose another folder", path.display())]
     InUse {
@@ -52,8 +62,7 @@ pub enum CheckpointError {
 
 impl CheckpointError {
     /// The checkpoint in `path` does not fit the code that runs now.
-    pub(in super::super) fn changed(path: &Path, reason: &str) -> Self {
-        let reason = format!("{reason}; resume with the program that wrote it, or delete it to start over");
-        Self::Tables { path: path.to_owned(), reason }
+    pub(in super::super) fn changed(path: &Path, reason: RestoreError) -> Self {
+        Self::Changed { path: path.to_owned(), reason }
     }
 }

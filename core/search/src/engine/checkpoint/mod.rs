@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use quorate_system::running;
-use quorate_system::system::{PropertySet, TransitionSystem};
+use quorate_system::system::{PropertySet, RestoreError, TransitionSystem};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -224,8 +224,8 @@ impl Keeper {
         let refused = |reason| CheckpointError::Tables { path: path.to_owned(), reason };
         // Changed code may get values that it never produces itself.
         let restored = running::caught(|| system.internals().tables.restore_tables(&numbers))
-            .unwrap_or_else(|panic| Err(format!("the code panics on the values of this checkpoint: {panic}")));
-        restored.map_err(|reason| CheckpointError::changed(path, &reason))?;
+            .unwrap_or_else(|panic| Err(RestoreError::Panicked { panic }));
+        restored.map_err(|reason| CheckpointError::changed(path, reason))?;
         let packings: Vec<Arc<Packing>> = manifest.packings.into_iter().map(Arc::new).collect();
         let last = packings.last().filter(|_| !manifest.levels.is_empty());
         let packing = Arc::new(last.ok_or_else(|| folder.damaged("checkpoint"))?.widened(&[]));

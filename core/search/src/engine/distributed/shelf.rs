@@ -88,7 +88,9 @@ impl Shelf {
         let blocks = self.0.lock().parcels[&number].clone();
         match reading(|| message::encode_blocks(&blocks)) {
             Ok(data) => message::send_on(link, LEADER, Channel::Parcels, &Answer::Blocks, &data),
-            Err(reason) => message::send_on(link, LEADER, Channel::Parcels, &Answer::Unreadable { reason }, &[]),
+            Err(lost) => {
+                message::send_on(link, LEADER, Channel::Parcels, &Answer::Unreadable { reason: lost.to_string() }, &[])
+            }
         }
     }
 

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use quorate_system::system::{
-    Action, Confirmation, Evidence, Explain, Observation, PropertyCard, PropertySet, ReportInternals, SavedTables,
-    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Word,
+    Action, Confirmation, Evidence, Explain, Observation, PropertyCard, PropertySet, ReportInternals, RestoreError,
+    SavedTables, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Unsound, Word,
 };
 
 use super::super::tests::{Numbers, explore, explore_with, sample, settings, without_time};
@@ -166,8 +166,8 @@ impl TransitionSystem for Flawed {
 }
 
 impl Confirmation for Flawed {
-    fn confirm(&self, _: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
-        if self.learned() == 0 { Ok(true) } else { Err("flawed".to_owned()) }
+    fn confirm(&self, _: &(dyn Fn() -> bool + Sync)) -> Result<bool, Unsound> {
+        if self.learned() == 0 { Ok(true) } else { Err(Unsound::Reduction { report: "flawed".to_owned() }) }
     }
 
     fn confirm_so_far(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
@@ -189,7 +189,7 @@ impl SavedTables for Flawed {
         Some(Vec::new())
     }
 
-    fn restore_tables(&self, _: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, _: &[u32]) -> Result<(), RestoreError> {
         Ok(())
     }
 

@@ -38,7 +38,7 @@ type Build<'a> = &'a (dyn Fn(&str) -> Result<Box<dyn Explain>, String> + Sync);
 /// If the link has ended, or this process cannot continue.
 pub fn serve(link: &Arc<dyn Link>, allowance: Allowance<'_>, build: Build<'_>) -> Result<(), LinkEnd> {
     let ended = reading(|| parallel::with_threads(allowance.threads, || serve_with_shelf(link, allowance, build)));
-    ended.map_err(Halt::of_peer)?.map_err(LinkEnd::from)
+    ended.map_err(|lost| Halt::of_peer(lost.to_string()))?.map_err(LinkEnd::from)
 }
 
 /// Takes part in a search, and keeps its levels for as long as the leader needs them.
@@ -67,7 +67,8 @@ fn search(link: &dyn Link, allowance: Allowance<'_>, build: Build<'_>, shelf: &S
 
     let memory = Meter::start(allowance.memory_bytes);
     let system = build(&job).map_err(Halt::of_peer)?;
-    system.internals().tables.restore_tables(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
+    let restored = system.internals().tables.restore_tables(&message::decode_words(&tables));
+    restored.map_err(|error| Halt::of_peer(error.to_string()))?;
     drop(tables);
 
     let disk = allowance.disk.map(ScratchFile::new).transpose()?;

@@ -279,7 +279,7 @@ impl<'a> Search<'a> {
             let path = finding.as_ref()?.path.as_ref()?;
             let other = second.filter(|_| decided_there.contains(property_ix)).and_then(|it| it.system.as_deref());
             let system: &dyn Explain = other.unwrap_or(self.system);
-            system.internals().paths.confirm_path(&path.states, &path.steps).err()
+            system.internals().paths.confirm_path(&path.states, &path.steps).err().map(|unsound| unsound.to_string())
         })
     }
 

@@ -34,6 +34,7 @@ mod beside;
 mod conclusion;
 mod deadlocks;
 mod early;
+mod error;
 mod expansion;
 mod idle_limit;
 mod looks;
@@ -55,6 +56,7 @@ use parking_lot::Mutex;
 use quorate_system::cancel;
 use quorate_system::system::{Explain, PropertySet, ShowsIn, Word};
 
+pub use self::error::SearchError;
 use self::looks::Looks;
 pub use self::others::{DecidedByOthers, OtherSearches, SearchStatus, Turn};
 pub use self::portable::PortableStep;

@@ -10,7 +10,7 @@
 
 use std::sync::Arc;
 
-use quorate_system::system::ShowsIn;
+use quorate_system::system::{RestoreError, ShowsIn};
 
 use super::super::checkpoint::Kernel;
 use super::super::exploration::Ended;
@@ -28,10 +28,10 @@ impl Search<'_> {
     ///
     /// # Errors
     /// If the system reaches other states than the checkpoint has.
-    pub(super) fn resume(&mut self, kernel: Kernel) -> Result<(), String> {
+    pub(super) fn resume(&mut self, kernel: Kernel) -> Result<(), RestoreError> {
         let Kernel { open, found, statistics, subtotals, levels, packing, is_of_another_build } = kernel;
         if packing.word_count() != self.system.word_count() {
-            return Err(differs_at(0));
+            return Err(RestoreError::OtherStates { depth: 0 });
         }
 
         self.space.levels = levels;
@@ -84,7 +84,7 @@ impl Search<'_> {
     }
 
     /// Computes the first levels, and compares them with the saved ones. Returns why the search ended, if it did.
-    fn replay(&mut self, saved: Vec<Arc<Level>>) -> Result<Option<Ended>, String> {
+    fn replay(&mut self, saved: Vec<Arc<Level>>) -> Result<Option<Ended>, RestoreError> {
         for (depth, level) in saved.into_iter().enumerate() {
             let ended = if depth == 0 {
                 self.begin();
@@ -100,7 +100,7 @@ impl Search<'_> {
                 return Ok(ended);
             }
             if lacks_level || !self.space.last_level_equals(&level) {
-                return Err(differs_at(depth));
+                return Err(RestoreError::OtherStates { depth });
             }
             if ended.is_some() {
                 return Ok(ended);
@@ -131,8 +131,4 @@ fn count_within(levels: &[Arc<Level>], state_count: u64) -> usize {
         }
     }
     levels.len()
-}
-
-fn differs_at(depth: usize) -> String {
-    format!("the code has changed since this checkpoint was written: it reaches other states at depth {depth}")
 }

@@ -23,6 +23,7 @@ use super::super::method::Method;
 use super::super::progress::Progress;
 use super::super::space::SpaceResources;
 use super::Search;
+use super::error::SearchError;
 use super::looks::Looks;
 use super::others::OtherSearches;
 
@@ -90,13 +91,13 @@ pub fn decide_with(
     checkpoints: Option<&Checkpoints>,
     resources: Resources<'_>,
     others: Option<&dyn OtherSearches>,
-) -> Result<Decisions, String> {
-    let disk = resources.disk.map(ScratchFile::new).transpose().map_err(|error| error.to_string())?;
+) -> Result<Decisions, SearchError> {
+    let disk = resources.disk.map(ScratchFile::new).transpose().map_err(SearchError::Unwritable)?;
     let extras = Extras { checkpoints, disk: disk.as_ref(), workers: resources.workers, others };
 
     // A failed read of the disk unwinds out of the search, and `reading` turns that into an error.
     let searched = reading(|| search(system, settings, progress, extras))?;
-    searched.map_err(|error| error.to_string())
+    Ok(searched?)
 }
 
 /// Begins or resumes a search, and runs it to its result.
@@ -149,7 +150,7 @@ fn search(
         search.looks = may_stop_early(settings.stop_when, others.is_some()).then(Looks::of_first_search);
 
         match kernel.zip(checkpoints.and_then(|checkpoints| checkpoints.resume.as_deref())) {
-            Some((kernel, path)) => search.resume(kernel).map_err(|reason| CheckpointError::changed(path, &reason))?,
+            Some((kernel, path)) => search.resume(kernel).map_err(|reason| CheckpointError::changed(path, reason))?,
             None => search.begin(),
         }
         Ok(search.conclude())

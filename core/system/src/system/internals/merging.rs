@@ -4,6 +4,7 @@
 //! [representative](Merging::represent). The model may be wrong about its symmetry, so the search
 //! [confirms](Confirmation::confirm) it before any verdict.
 
+use super::error::Unsound;
 use crate::system::{Observation, Word};
 
 /// Merges states that behave alike, such as those that differ only in the names of nodes.
@@ -30,7 +31,7 @@ pub trait Confirmation: Sync {
     ///
     /// # Errors
     /// If a reduction was unsound. The search result is then invalid.
-    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String>;
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, Unsound>;
 
     /// Verifies what it can between two levels of a search. If it returns `false`, `confirm` will fail.
     fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
@@ -49,5 +50,5 @@ pub trait PathConfirmation: Sync {
     ///
     /// # Errors
     /// If a step behaves differently. The search result is then invalid.
-    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), Unsound>;
 }

@@ -18,6 +18,7 @@
 //!   on a job that is added later.
 //! - The accessor is a dynamic call. A loop over all states gets the job once, before the loop.
 
+mod error;
 mod liveness;
 mod merging;
 mod none;
@@ -25,6 +26,7 @@ mod report;
 mod search;
 mod tables;
 
+pub use error::{RestoreError, Unsound};
 pub use liveness::{ActionClasses, IdleSteps, PropertyConditions, StepFairness, TimerFairness, Urgency};
 pub use merging::{Confirmation, Merging, PathConfirmation};
 pub use report::{

@@ -2,6 +2,7 @@
 //!
 //! The answers are right for a system that merges no states, caches nothing and has no time.
 
+use super::error::{RestoreError, Unsound};
 use super::liveness::{IdleSteps, PropertyConditions, TimerFairness, Urgency};
 use super::merging::{Confirmation, Merging, PathConfirmation};
 use super::search::{BatchExpansion, ReductionViews, SearchInternals, SearchLog, Verifiers, WorkMeter};
@@ -189,7 +190,7 @@ impl Merging for NoInternals {
 }
 
 impl PathConfirmation for NoInternals {
-    fn confirm_path(&self, _: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
+    fn confirm_path(&self, _: &[Box<[Word]>], _: &[usize]) -> Result<(), Unsound> {
         Ok(())
     }
 }
@@ -209,8 +210,8 @@ impl SavedTables for NoInternals {
         None
     }
 
-    fn restore_tables(&self, _: &[u32]) -> Result<(), String> {
-        Err("this model does not support checkpoints".to_owned())
+    fn restore_tables(&self, _: &[u32]) -> Result<(), RestoreError> {
+        Err(RestoreError::Unsupported)
     }
 
     fn can_restore_tables(&self, _: &[u32]) -> bool {
@@ -227,7 +228,7 @@ impl SavedTables for NoInternals {
 }
 
 impl Confirmation for NoInternals {
-    fn confirm(&self, _: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+    fn confirm(&self, _: &(dyn Fn() -> bool + Sync)) -> Result<bool, Unsound> {
         Ok(true)
     }
 

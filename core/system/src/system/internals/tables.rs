@@ -3,6 +3,8 @@
 //! The word 7 may stand for the seventh node state that the system has seen. Its tables hold that meaning. So they count
 //! against the limit on memory, and a checkpoint must have them.
 
+use super::error::RestoreError;
+
 /// Counts what the system has used so far.
 pub trait ResourceUsage: Sync {
     /// A lower bound on the size of the interning tables, in bytes.
@@ -31,7 +33,7 @@ pub trait SavedTables: Sync {
     ///
     /// # Errors
     /// If the data does not match this system. The system is then unusable.
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String>;
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), RestoreError>;
 
     /// Whether tables saved by another build can be restored. If not, the search starts over.
     fn can_restore_tables(&self, saved: &[u32]) -> bool;

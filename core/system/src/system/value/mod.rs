@@ -29,6 +29,7 @@ pub mod words;
 pub use difference::{Difference, Segment, difference};
 pub use display::CALL_TAG;
 pub use json::present;
+pub use serializer::ValueError;
 
 /// An untyped tree of names, numbers and strings.
 ///

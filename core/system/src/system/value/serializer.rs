@@ -28,6 +28,13 @@ use super::{Payload, Value};
 /// The name under which stateright's `Id` serialises itself.
 const NODE_TYPE: &str = "Id";
 
+/// Why [`Value::try_of`] has no result: the value's own `Serialize` has failed.
+#[derive(Clone, PartialEq, thiserror::Error)]
+#[error(transparent)]
+pub struct ValueError(SerializeError);
+
+crate::public_error!(ValueError);
+
 impl Value {
     /// The plain value of anything that serde can serialise.
     ///
@@ -41,8 +48,8 @@ impl Value {
 
     /// Like [`of`](Self::of), but returns the error. A value that is compared needs this: two different values would
     /// have the same error text.
-    pub fn try_of<T: Serialize + ?Sized>(value: &T) -> Result<Self, String> {
-        value_of(&value).map_err(|error| error.to_string())
+    pub fn try_of<T: Serialize + ?Sized>(value: &T) -> Result<Self, ValueError> {
+        value_of(&value).map_err(ValueError)
     }
 
     /// Adds a field to a record, or to a variant that carries fields or nothing. Any other value stays as it is.

@@ -27,7 +27,7 @@ use std::iter::StepBy;
 use std::sync::OnceLock;
 
 use parking_lot::Mutex;
-use quorate_system::system::{Observation, Word};
+use quorate_system::system::{Observation, Unsound, Word};
 
 use self::live::{
     LiveStep, Response, Taken, expected, first_difference, follow, nth_live_step, relied_steps, respond, taken_steps,
@@ -52,7 +52,7 @@ pub(crate) struct Twins {
     /// All pairs of these steps are compared.
     covered: Mutex<Taken>,
     /// The first difference. Describing one is expensive, and walks can hit many.
-    report: OnceLock<String>,
+    report: OnceLock<Unsound>,
 }
 
 /// A step that twins are compared on.
@@ -68,12 +68,12 @@ struct Edge {
 enum Failure {
     /// The last step of this path differs from that of the representative.
     Differs(Vec<LiveStep>),
-    Panic(String),
+    Panic(Unsound),
 }
 
 impl Twins {
     /// Compares twins on the steps that an unfinished search has taken since the last call.
-    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, should_continue: ShouldContinue<'_>) -> Result<(), String> {
+    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, should_continue: ShouldContinue<'_>) -> Result<(), Unsound> {
         if !graphs.has_real_nodes() {
             return Ok(());
         }
@@ -99,7 +99,7 @@ impl Twins {
         &self,
         graphs: &NodeGraphs,
         should_continue: ShouldContinue<'_>,
-    ) -> Result<Option<Observation>, String> {
+    ) -> Result<Option<Observation>, Unsound> {
         if let Some(report) = self.report.get() {
             return Err(report.clone());
         }
@@ -118,12 +118,12 @@ impl Twins {
         match explore(&graph, STEPS_MAX, should_continue, &|path| fingerprint_after(graphs, &edges, path)) {
             Ok(observation) => Ok(Some(observation)),
             Err(Failure::Differs(path)) => Err(self.report(graphs, &|| steps.clone(), &path)),
-            Err(Failure::Panic(sentence)) => Err(sentence),
+            Err(Failure::Panic(error)) => Err(error),
         }
     }
 
     /// Runs a path of the cluster on live nodes.
-    pub(crate) fn confirm_path(&self, steps: &Steps, states: &[Box<[Word]>], indexes: &[usize]) -> Result<(), String> {
+    pub(crate) fn confirm_path(&self, steps: &Steps, states: &[Box<[Word]>], indexes: &[usize]) -> Result<(), Unsound> {
         let graphs = steps.graphs();
         if !graphs.has_real_nodes() {
             return Ok(());
@@ -152,7 +152,7 @@ impl Twins {
         edges: &[Edge],
         should_continue: ShouldContinue<'_>,
         paths: impl Iterator<Item = Vec<usize>>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Unsound> {
         let mut paths = paths.peekable();
         while paths.peek().is_some() && should_continue() {
             let batch: Vec<Vec<usize>> = paths.by_ref().take(BATCH_PATHS).collect();
@@ -163,8 +163,8 @@ impl Twins {
         Ok(())
     }
 
-    fn report(&self, graphs: &NodeGraphs, steps: &dyn Fn() -> Taken, path: &[LiveStep]) -> String {
-        self.report.get_or_init(|| report::describe(graphs, steps(), path)).clone()
+    fn report(&self, graphs: &NodeGraphs, steps: &dyn Fn() -> Taken, path: &[LiveStep]) -> Unsound {
+        self.report.get_or_init(|| Unsound::RealNodes { report: report::describe(graphs, steps(), path) }).clone()
     }
 }
 
@@ -205,7 +205,9 @@ fn fingerprint_after(graphs: &NodeGraphs, edges: &[Edge], path: &[usize]) -> Res
     let differs = |(edge, response): (&usize, &Response)| response != expected_of(graphs, &edges[*edge]);
     match (path.iter().zip(&responses).position(differs), fingerprint) {
         (Some(at), _) => Err(Failure::Differs(steps[..=at].to_vec())),
-        (None, Err(panic)) => Err(Failure::Panic(format!("`fingerprint` of {} panicked: {panic}", graphs.name(node)))),
+        (None, Err(panic)) => {
+            Err(Failure::Panic(Unsound::FingerprintPanicked { node: graphs.name(node).to_string(), panic }))
+        }
         // SipHash, because a collision would hide a node.
         (None, Ok(text)) => Ok(text.map(|text| BuildHasherDefault::<DefaultHasher>::default().hash_one(text))),
     }
