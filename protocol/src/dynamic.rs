@@ -12,7 +12,7 @@
 //! use std::sync::Arc;
 //!
 //! use quorate::cluster::DynamicEntry;
-//! use quorate::dynamic::{Description, DescriptionError, DynamicProtocol, Effect, Event, Handlers, JsonError, Outcome, Term};
+//! use quorate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
 //! use quorate::model::ParamValue;
 //!
 //! /// One node that rings once.

@@ -44,7 +44,7 @@ impl Workers {
     ) -> Result<Option<Self>, Error> {
         let in_file = |(line, problem)| Error::Usage(format!("{}:{line}: {problem}", file.display()));
         let addresses = hosts::parse(&session.workspace().read(file)?).map_err(in_file)?;
-        let secret = Secret::new(session.variable(Secret::VARIABLE)).map_err(Error::Usage)?;
+        let secret = secret(session)?;
         Self::connect(session, &secret, addresses, Vec::new(), deadline, streams)
     }
 
@@ -58,7 +58,7 @@ impl Workers {
         if addresses.is_empty() {
             return Ok(None);
         }
-        let secret = Secret::new(session.variable(Secret::VARIABLE)).map_err(Error::Usage)?;
+        let secret = secret(session)?;
         Self::connect(session, &secret, addresses, Vec::new(), deadline, streams)
     }
 
@@ -87,7 +87,7 @@ impl Workers {
         let note = &mut |note: &str| drop(writeln!(streams.err, "note: {note}"));
         let mut dialer = Dialer { secret, wait: WAIT, deadline, interrupted: &session.interrupted, note };
         let memory = children.iter().map(|child| memory::Child::worker(child.0.id())).collect();
-        match dialer.lead(addresses, !children.is_empty()) {
+        match dialer.lead(addresses, !children.is_empty()).map_err(|error| error.to_string()) {
             Ok(mesh) => Ok(Some(Self { mesh, _children: children, _memory: memory })),
             // The run reports the interruption.
             Err(_) if session.is_interrupted() => Ok(None),
@@ -108,6 +108,11 @@ impl Workers {
     pub(super) fn link(&self) -> &Arc<dyn Link> {
         self.mesh.link()
     }
+}
+
+/// The secret that the user has set for all machines.
+fn secret(session: &Session<'_>) -> Result<Secret, Error> {
+    Secret::new(session.variable(Secret::VARIABLE)).map_err(|error| Error::Usage(error.to_string()))
 }
 
 /// Starts a worker on loopback, and returns it with its address.
@@ -176,7 +181,7 @@ pub(super) fn work(
     allowance: Allowance<'_>,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let secret = Secret::new(session.variable(Secret::VARIABLE)).map_err(Error::Usage)?;
+    let secret = secret(session)?;
     let listener = listen(address, streams);
     let listener = listener.map_err(|error| Error::Usage(format!("--listen {address}: {error}")))?;
     let note = &mut |note: &str| drop(writeln!(streams.err, "note: {note}"));
@@ -184,7 +189,7 @@ pub(super) fn work(
     let mesh = match dialer.join(&listener) {
         Ok(mesh) => mesh,
         Err(_) if session.is_interrupted() => return Ok(Exit::Interrupted),
-        Err(failure) => return Err(Error::Usage(failure)),
+        Err(failure) => return Err(Error::Usage(failure.to_string())),
     };
     drop(listener);
     let _ceiling = Ceiling::new(allowance.memory_bytes);

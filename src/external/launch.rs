@@ -157,19 +157,47 @@ fn usual_python() -> PathBuf {
     named.or_else(beside).unwrap_or_else(|| "python3".into())
 }
 
-fn absolute(path: &Path) -> Result<PathBuf, String> {
-    std::path::absolute(path).map_err(|error| error.to_string())
+/// Why the process of a model cannot be started. The caller prints the model's file before it.
+#[derive(Debug, thiserror::Error)]
+pub enum LaunchError {
+    /// The model's file cannot be opened.
+    #[error("cannot read it: {0}")]
+    Unreadable(std::io::Error),
+    /// A path cannot be made absolute.
+    #[error(transparent)]
+    Path(std::io::Error),
+    /// The operating system does not start the program.
+    #[error("cannot start {}: {cause}{advice}", program.display())]
+    NotStarted {
+        /// The interpreter, or the model itself.
+        program: PathBuf,
+        /// The error of the operating system.
+        cause: std::io::Error,
+        /// What to do if the program is Python, and otherwise empty.
+        advice: &'static str,
+    },
+}
+
+/// The errors of a model that has started are its own sentences, and this one is reported in the same places.
+impl From<LaunchError> for String {
+    fn from(error: LaunchError) -> Self {
+        error.to_string()
+    }
+}
+
+fn absolute(path: &Path) -> Result<PathBuf, LaunchError> {
+    std::path::absolute(path).map_err(LaunchError::Path)
 }
 
 /// The child has another working directory.
-fn python_at(named: Option<&Path>) -> Result<PathBuf, String> {
+fn python_at(named: Option<&Path>) -> Result<PathBuf, LaunchError> {
     let path = named.map_or_else(usual_python, Path::to_owned);
     if path.components().count() > 1 { absolute(&path) } else { Ok(path) }
 }
 
 impl Launcher {
-    pub(super) fn new(file: &Path, python: Option<&Path>, limits: Limits) -> Result<Self, String> {
-        std::fs::File::open(file).map_err(|error| format!("cannot read it: {error}"))?;
+    pub(super) fn new(file: &Path, python: Option<&Path>, limits: Limits) -> Result<Self, LaunchError> {
+        std::fs::File::open(file).map_err(LaunchError::Unreadable)?;
         let python = is_python(file).then(|| python_at(python));
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let (interpreter, is_cut, failure_place, calls, property_calls, waited_us) = Default::default();
@@ -199,7 +227,7 @@ impl Launcher {
         python: Option<&Path>,
         boot: &'static str,
         preamble: String,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, LaunchError> {
         Ok(Self {
             name,
             python: Some(python_at(python)?),
@@ -212,7 +240,7 @@ impl Launcher {
 
     /// Starts the same model under Python's debugger, which waits for the user without a limit.
     #[cfg(feature = "cli")]
-    pub(super) fn of_debugger(&self) -> Result<Self, String> {
+    pub(super) fn of_debugger(&self) -> Result<Self, LaunchError> {
         let limits = Limits { timeout: Duration::MAX, load_time: None, memory_bytes: None, ..self.limits.clone() };
         Ok(Self { purpose: Purpose::Debugger, ..Self::new(&self.file, self.python.as_deref(), limits)? })
     }
@@ -255,7 +283,7 @@ impl Launcher {
     }
 
     /// A new process, and the text to send before the first request.
-    pub(super) fn start(&self) -> Result<(Process, String), String> {
+    pub(super) fn start(&self) -> Result<(Process, String), LaunchError> {
         let program = self.python.as_ref().map_or(&self.file, |python| self.interpreter.get().unwrap_or(python));
         let mut command = Command::new(program);
         command.current_dir(self.folder());
@@ -269,7 +297,7 @@ impl Launcher {
             advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
         }
         let process = Process::start(command, self.limits.clone(), self.purpose);
-        Ok((process.map_err(|error| format!("cannot start {}: {error}{advice}", program.display()))?, preamble))
+        Ok((process.map_err(|cause| LaunchError::NotStarted { program: program.clone(), cause, advice })?, preamble))
     }
 
     /// The error of a process that has not loaded.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use quorate_core::cluster::{BuildError, DynamicEntry};
 
-use super::launch::Launcher;
+use super::launch::{LaunchError, Launcher};
 use super::process::Limits;
 use super::wire::Program;
 
@@ -58,14 +58,14 @@ impl Loader {
     ///
     /// # Errors
     /// If there is no such file.
-    pub fn load(&self, file: &Path) -> Result<Model, String> {
+    pub fn load(&self, file: &Path) -> Result<Model, LaunchError> {
         Ok(Model(Arc::new(Program::new(Launcher::new(file, self.python.as_deref(), self.limits.clone())?))))
     }
 
     /// Like [`load`](Self::load), for a file in Python. The source of a step and the grounds of a finding then come from
     /// a process in which `breakpoint()` stops.
     #[cfg(feature = "cli")]
-    pub(crate) fn load_with_debugger(&self, file: &Path) -> Result<Model, String> {
+    pub(crate) fn load_with_debugger(&self, file: &Path) -> Result<Model, LaunchError> {
         let mut program = Program::new(Launcher::new(file, self.python.as_deref(), self.limits.clone())?);
         program.debugger = Some(Arc::new(program.launcher().of_debugger()?));
         Ok(Model(Arc::new(program)))

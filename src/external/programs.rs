@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::launch::Launcher;
+use super::launch::{LaunchError, Launcher};
 use super::process::Limits;
 use super::wire::Program;
 use super::{Loader, Model};
@@ -74,7 +74,7 @@ const PRELOADED: &str = concat!(
 
 impl Loader {
     /// Prepares to run the checks of programs in a spec.
-    pub(crate) fn load_programs(&self, spec: &Path, checks: &[Programs]) -> Result<Model, String> {
+    pub(crate) fn load_programs(&self, spec: &Path, checks: &[Programs]) -> Result<Model, LaunchError> {
         let limits = Limits { timeout: self.limits.timeout.max(TIMEOUT_MIN), ..self.limits.clone() };
         let preamble = format!("{}\n{}\n", json!(PROXY), json!({ "checks": checks, "library": PRELOADED }));
         let launcher = Launcher::new(spec, None, limits)?;

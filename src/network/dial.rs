@@ -10,6 +10,7 @@ use quorate_core::engine::build;
 use serde::{Deserialize, Serialize};
 use socket2::{SockRef, TcpKeepalive};
 
+use super::error::ConnectError;
 use super::handshake::{Secret, Side, read_array};
 use super::mesh::{Mesh, name};
 
@@ -40,14 +41,14 @@ pub(crate) struct Dialer<'a> {
 
 impl Dialer<'_> {
     /// Connects to the workers as their leader. `shares_memory` is whether its limit is for all of them together.
-    pub(crate) fn lead(&mut self, workers: Vec<String>, shares_memory: bool) -> Result<Mesh, String> {
+    pub(crate) fn lead(&mut self, workers: Vec<String>, shares_memory: bool) -> Result<Mesh, ConnectError> {
         let streams = self.call_all(Vec::new(), &workers)?;
         Mesh::new(streams, workers, Arc::default(), shares_memory)
     }
 
     /// Waits for a leader, and connects to its other workers.
-    pub(crate) fn join(&mut self, listener: &TcpListener) -> Result<Mesh, String> {
-        listener.set_nonblocking(true).map_err(|error| error.to_string())?;
+    pub(crate) fn join(&mut self, listener: &TcpListener) -> Result<Mesh, ConnectError> {
+        listener.set_nonblocking(true).map_err(ConnectError::Listener)?;
         let (Hello { from, to, workers, .. }, stream) = self.accept(listener, &|_| true)?;
         let mut callers: Vec<Option<TcpStream>> = (0..to).map(|_| None).collect();
         callers[from] = Some(stream);
@@ -66,12 +67,12 @@ impl Dialer<'_> {
         &mut self,
         mut streams: Vec<Option<TcpStream>>,
         workers: &[String],
-    ) -> Result<Vec<Option<TcpStream>>, String> {
+    ) -> Result<Vec<Option<TcpStream>>, ConnectError> {
         let from = streams.len();
         streams.push(None);
         for to in from + 1..=workers.len() {
             let stream = self.call(&Hello { build: build().to_owned(), from, to, workers: workers.to_vec() });
-            streams.push(Some(stream.map_err(|error| format!("cannot connect to {}: {error}", name(workers, to)))?));
+            streams.push(Some(stream.map_err(|cause| ConnectError::Unreachable { peer: name(workers, to), cause })?));
         }
         Ok(streams)
     }
@@ -100,7 +101,7 @@ impl Dialer<'_> {
         &mut self,
         listener: &TcpListener,
         is_awaited: &dyn Fn(&Hello) -> bool,
-    ) -> Result<(Hello, TcpStream), String> {
+    ) -> Result<(Hello, TcpStream), ConnectError> {
         let since = Instant::now();
         while !self.gives_up(since) {
             let Ok((mut stream, address)) = listener.accept() else {
@@ -112,7 +113,7 @@ impl Dialer<'_> {
                 Err(error) => (self.note)(&format!("refused {address}: {error}")),
             }
         }
-        Err("the other processes did not connect in time; --wait sets the limit".to_owned())
+        Err(ConnectError::Timeout)
     }
 
     fn answer(&self, stream: &mut TcpStream, is_awaited: &dyn Fn(&Hello) -> bool) -> io::Result<Hello> {

@@ -8,6 +8,7 @@ use std::io::{self, Read, Write};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
+use super::error::ConnectError;
 use crate::text::numbers::hex;
 
 const GREETING: &[u8; 8] = b"quorate1";
@@ -40,14 +41,10 @@ impl Secret {
 
     /// # Errors
     /// If it is missing or short.
-    pub(crate) fn new(text: Option<&str>) -> Result<Self, String> {
-        text.filter(|text| text.len() >= SECRET_BYTES_MIN).map(|text| Self(text.to_owned())).ok_or_else(|| {
-            format!(
-                "set {} to the same secret of at least {SECRET_BYTES_MIN} characters on all machines\n  \
-                 `openssl rand -hex 32` makes one",
-                Self::VARIABLE
-            )
-        })
+    pub(crate) fn new(text: Option<&str>) -> Result<Self, ConnectError> {
+        text.filter(|text| text.len() >= SECRET_BYTES_MIN)
+            .map(|text| Self(text.to_owned()))
+            .ok_or(ConnectError::NoSecret { variable: Self::VARIABLE, bytes_min: SECRET_BYTES_MIN })
     }
 
     pub(crate) fn random() -> io::Result<Self> {

@@ -21,6 +21,8 @@ use timely_communication::allocator::zero_copy::initialize::initialize_networkin
 use timely_communication::allocator::zero_copy::stream::Stream;
 use timely_communication::{Allocator, Bytesable, Hooks};
 
+use super::error::ConnectError;
+
 /// The tag of a process's last message: a [`LinkEnd`] in JSON. Channels have the lower tags.
 const FAREWELL: u8 = Channel::COUNT as u8;
 /// The tag of a piece of a message, except the last.
@@ -110,9 +112,8 @@ impl Mesh {
         workers: Vec<String>,
         leave: Arc<AtomicBool>,
         shares_memory: bool,
-    ) -> Result<Self, String> {
-        let failed = |error: io::Error| format!("cannot use the network: {error}");
-        streams.iter().flatten().try_for_each(|stream| stream.set_read_timeout(None)).map_err(failed)?;
+    ) -> Result<Self, ConnectError> {
+        streams.iter().flatten().try_for_each(|stream| stream.set_read_timeout(None)).map_err(ConnectError::Sockets)?;
         let process_ix = streams.iter().position(Option::is_none).expect("there is a gap");
         let state = Mutex::new(State { incoming: vec![Default::default(); streams.len()], ..State::default() });
         let shared = Arc::new(Shared { process_ix, workers, state, changed: Condvar::new() });
@@ -123,7 +124,7 @@ impl Mesh {
         let hooks = Hooks { refill, ..Hooks::default() };
         let local = ProcessBuilder::new_typed_vector(1, hooks.refill.clone(), None);
         let (mut builders, threads) =
-            initialize_networking_from_sockets(local, sockets, process_ix, 1, hooks).map_err(failed)?;
+            initialize_networking_from_sockets(local, sockets, process_ix, 1, hooks).map_err(ConnectError::Sockets)?;
         // Joining these threads would wait for peers that may be gone.
         std::mem::forget(threads);
         let builder = builders.remove(0);

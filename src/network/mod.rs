@@ -12,6 +12,7 @@
 //! | `mesh` | sending and receiving, and noticing a lost peer |
 
 mod dial;
+mod error;
 mod handshake;
 pub(crate) mod hosts;
 mod mesh;

@@ -98,7 +98,7 @@ fn leaves<'n>(reader: &mut Reader, node: &'n Node, path: FieldPath) -> Vec<(Fiel
 
 fn joined(reader: &mut Reader, node: &Node, path: &FieldPath, keys: &str) -> FieldPath {
     path.join_within_limit(keys).unwrap_or_else(|problem| {
-        reader.wrong(&node.span, problem, "");
+        reader.wrong(&node.span, problem.to_string(), "");
         path.clone()
     })
 }

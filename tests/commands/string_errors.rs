@@ -8,7 +8,7 @@ use proc_macro2::{Delimiter, Spacing, TokenStream, TokenTree};
 use quorate_test_support::root;
 
 /// Some must stay: the traits that users implement return the model's own sentence.
-const STRING_ERRORS_MAX: usize = 217;
+const STRING_ERRORS_MAX: usize = 135;
 
 const FOLDERS: [&str; 6] = ["core", "macros", "models", "protocol", "src", "tokio/src"];
 

@@ -62,7 +62,7 @@ fn main() -> Result<(), String> {
 
         // The search has compared the twins. Repeat that part alone to time it.
         let start = Instant::now();
-        cluster.internals().confirmation.confirm(&|| true)?;
+        cluster.internals().confirmation.confirm(&|| true).map_err(|unsound| unsound.to_string())?;
         let twins = start.elapsed();
         shares.push(100.0 * twins.div_duration_f64(total.saturating_sub(twins)));
         rates.push(found.statistics().distinct as f64 / total.as_secs_f64());

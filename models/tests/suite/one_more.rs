@@ -51,7 +51,8 @@ fn verdict(check: &CheckRequest, instance: &Instance, property: &str) -> Result<
     let stop_when = StopWhen::AllFound(PropertySet::EMPTY.with(0));
     let limits = Limits { memory_bytes: Some(1 << 30), ..Limits::default() };
     let settings = Settings { threads: 1, limits, stop_when, paths: Paths::None, ..Settings::default() };
-    let decided = Searches::new(entry, instance).decide(&*system, &settings, &Silent)?;
+    let decided =
+        Searches::new(entry, instance).decide(&*system, &settings, &Silent).map_err(|error| error.to_string())?;
     Ok(decided.decisions().verdict(0, system.properties()[0].kind))
 }
 

@@ -23,6 +23,28 @@ pub(in crate::cli) struct Checkout {
     inner_files: Vec<PathBuf>,
 }
 
+/// Why a revision cannot be copied. The user's word may also have meant a file, so the messages mention that.
+#[derive(Debug, thiserror::Error)]
+pub(in crate::cli) enum GitError {
+    #[error("cannot start git: {0}")]
+    NotStarted(std::io::Error),
+    #[error("git says: {first_line}")]
+    Failed { first_line: String },
+    #[error("there is no such file, and a revision needs a repository; {0}")]
+    NoRepository(Box<Self>),
+    #[error("there is no such file, and no such revision in this repository")]
+    UnknownRevision,
+    #[error(
+        "this clone is shallow, and lacks that revision; fetch it with `git fetch --deepen=N` or `git \
+         fetch origin REVISION`, or set `fetch-depth` in actions/checkout"
+    )]
+    Shallow,
+    #[error("cannot copy its files: {0}")]
+    NotCopied(std::io::Error),
+    #[error(transparent)]
+    Folder(#[from] std::io::Error),
+}
+
 /// A file of a tree.
 struct Blob {
     mode: String,
@@ -38,33 +60,29 @@ fn git(folder: &Path, args: &[&str]) -> Command {
 }
 
 /// The output of a command, or the first line of its error.
-fn output(folder: &Path, args: &[&str]) -> Result<String, String> {
-    let ended = git(folder, args).output().map_err(|error| format!("cannot start git: {error}"))?;
+fn output(folder: &Path, args: &[&str]) -> Result<String, GitError> {
+    let ended = git(folder, args).output().map_err(GitError::NotStarted)?;
     let error = String::from_utf8_lossy(&ended.stderr);
     match ended.status.success() {
         true => Ok(String::from_utf8_lossy(&ended.stdout).trim_end_matches('\n').to_owned()),
-        false => Err(format!("git says: {}", visible(error.lines().next().unwrap_or_default()))),
+        false => Err(GitError::Failed { first_line: visible(error.lines().next().unwrap_or_default()).to_string() }),
     }
 }
 
 /// The commit that a revision names in the repository of `folder`.
-fn commit(folder: &Path, revision: &str) -> Result<String, String> {
+fn commit(folder: &Path, revision: &str) -> Result<String, GitError> {
     let verified = |name: &str| output(folder, &["rev-parse", "--verify", "--quiet", "--end-of-options", name]).ok();
     // The suffix would be part of the text in `:/text`, so it is added to the object's own name.
     let object = Some(revision).filter(|revision| !revision.starts_with(['-', '^'])).and_then(verified);
     object.and_then(|id| verified(&format!("{id}^{{commit}}"))).ok_or_else(|| {
         match output(folder, &["rev-parse", "--is-shallow-repository"]).as_deref() {
-            Ok("true") => {
-                "this clone is shallow, and lacks that revision; fetch it with `git fetch --deepen=N` or `git \
-                           fetch origin REVISION`, or set `fetch-depth` in actions/checkout"
-                    .to_owned()
-            }
-            _ => "there is no such file, and no such revision in this repository".to_owned(),
+            Ok("true") => GitError::Shallow,
+            _ => GitError::UnknownRevision,
         }
     })
 }
 
-fn blobs(folder: &Path, commit: &str) -> Result<Vec<Blob>, String> {
+fn blobs(folder: &Path, commit: &str) -> Result<Vec<Blob>, GitError> {
     let blob = |line: &str| {
         let (head, path) = line.split_once('\t')?;
         let [mode, "blob", id, bytes] = head.split_whitespace().collect::<Vec<_>>()[..] else { return None };
@@ -77,10 +95,10 @@ fn blobs(folder: &Path, commit: &str) -> Result<Vec<Blob>, String> {
 impl Checkout {
     /// Copies the whole tree, since a model may read any file. Of a large one it copies `folder`, or only the sources
     /// in that and the small files beside the model.
-    pub(in crate::cli) fn new(folder: &Path, revision: &str) -> Result<Self, String> {
-        let no_repository = |error| format!("there is no such file, and a revision needs a repository; {error}");
+    pub(in crate::cli) fn new(folder: &Path, revision: &str) -> Result<Self, GitError> {
+        let no_repository = |error| GitError::NoRepository(Box::new(error));
         let top = output(folder, &["rev-parse", "--show-toplevel"]).map_err(no_repository)?;
-        let top = Path::new(&top).canonicalize().map_err(|error| error.to_string())?;
+        let top = Path::new(&top).canonicalize()?;
         let mut blobs = blobs(folder, &commit(folder, revision)?)?;
         let is_large =
             |blobs: &[Blob]| blobs.len() > FILES_MAX || blobs.iter().map(|it| it.bytes).sum::<u64>() > BYTES_MAX;
@@ -94,8 +112,8 @@ impl Checkout {
             let is_source = |blob: &Blob| is_python(&blob.path) || blob.path.extension().is_some_and(|it| it == "rs");
             blobs.retain(|blob| is_source(blob) || blob.path.parent() == Some(inner) && blob.bytes < BYTES_MAX);
         }
-        let copy = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(|error| error.to_string())?;
-        write(folder, &mut blobs, copy.path()).map_err(|error| format!("cannot copy its files: {error}"))?;
+        let copy = tempfile::Builder::new().prefix("quorate-base-").tempdir()?;
+        write(folder, &mut blobs, copy.path()).map_err(GitError::NotCopied)?;
         Ok(Self { top, copy, inner_files })
     }
 

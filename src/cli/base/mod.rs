@@ -101,7 +101,9 @@ impl Bases {
         let mut bases = Self { by_protocol: BTreeMap::new(), checkouts: BTreeMap::new(), programs: Vec::new() };
         let start = |file: &Path| Program::new(file, session.runner().interrupt()).map(Rc::new);
         match first {
-            (word, Named::Program(file)) => bases.programs.push(start(file).map_err(|reason| invalid(word, reason))?),
+            (word, Named::Program(file)) => {
+                bases.programs.push(start(file).map_err(|error| invalid(word, error.to_string()))?)
+            }
             (word, Named::Model(_)) if entries.iter().filter(|entry| entry.file().is_some()).count() != 1 => {
                 return Err(invalid(
                     word,
@@ -116,7 +118,8 @@ impl Bases {
             let own = entry.file().map(|file| absolute(&session.folder.join(file)));
             let folder = own.as_deref().and_then(Path::parent).map_or_else(|| crate_folder(session), Path::to_owned);
             if let Some(revision) = revision.filter(|_| !bases.checkouts.contains_key(&folder)) {
-                let checkout = Checkout::new(&folder, revision).map_err(|reason| invalid(revision, reason))?;
+                let checkout =
+                    Checkout::new(&folder, revision).map_err(|error| invalid(revision, error.to_string()))?;
                 bases.checkouts.insert(folder.clone(), checkout);
             }
             let copy = |path: &Path| bases.checkouts.get(&folder)?.path(path);

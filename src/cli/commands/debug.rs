@@ -23,7 +23,8 @@ pub(super) fn debug(session: &Session<'_>, args: &ReplayArgs, streams: &mut Stre
     let labels = Labels::in_system(&trace, &*plain);
 
     let failed = |error: String| Error::Usage(format!("{file}: {error}"));
-    let model = loader(session)?.load_with_debugger(&session.folder.join(file)).map_err(failed)?;
+    let model =
+        loader(session)?.load_with_debugger(&session.folder.join(file)).map_err(|error| failed(error.to_string()))?;
     let system =
         model.entry().and_then(|entry| entry.build(&trace.instance)).map_err(|error| failed(error.to_string()))?;
     let (replayed, path) = retake(&*system, &trace, property_ix);

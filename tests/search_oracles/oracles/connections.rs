@@ -116,7 +116,7 @@ fn both_ends_learn_of_every_fault_and_get_no_stale_message() {
 fn what_connections_do_not_support_is_refused() {
     let sessions = || Sessions { has_connection: true };
     let error = AnyCluster::of(sessions(), &calm(NetworkKind::Duplicating)).err().unwrap();
-    assert!(error.contains("connections, which need the network `fifo` or `unordered`"), "{error}");
+    assert!(error.to_string().contains("connections, which need the network `fifo` or `unordered`"), "{error}");
     let cluster = AnyCluster::of(sessions(), &calm(NetworkKind::Fifo)).unwrap();
     assert!(!cluster.internals().views.features().contains(&Feature::ClosingConnections), "no fault can close them");
     let mut lossy = calm(NetworkKind::Fifo);
@@ -183,7 +183,7 @@ proptest! {
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
-        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap()).map_err(TestCaseError::fail)?;
+        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap())?;
         prop_assert_eq!(explore(&later, &settings, &Silent).statistics().widths.clone(), widths);
     }
 }

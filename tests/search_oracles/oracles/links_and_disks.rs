@@ -156,7 +156,7 @@ fn a_named_cut_is_the_only_partition() {
 fn symmetry_is_refused_if_a_named_cut_breaks_it() {
     let reduced =
         |entry| AnyCluster::reduced(Writers { count: 3, writes: &[] }, &cutting(&[entry]), Reductions::SYMMETRY);
-    assert!(reduced("n2 <-> *").err().unwrap().contains("remove the reduction `symmetry`"));
+    assert!(reduced("n2 <-> *").err().unwrap().to_string().contains("remove the reduction `symmetry`"));
     assert_eq!(explore(&reduced("* <-> *").unwrap(), &everything(1), &Silent).statistics().distinct, 2);
 }
 
@@ -292,7 +292,7 @@ fn contradictory_and_oversized_settings_are_refused() {
         (changed(losing_power(), |it| it.assume.push("faults {}}".to_owned())), "there is no assumption"),
     ] {
         let error = AnyCluster::of(Writers { count: 7, writes: &[] }, &environment).err().unwrap();
-        assert!(error.contains(expected), "{error}");
+        assert!(error.to_string().contains(expected), "{error}");
     }
 }
 
@@ -331,7 +331,7 @@ proptest! {
     #[test]
     fn any_text_is_a_cut_or_an_error(entry in "(n[0-3]|<|->|<->|-|\\*|,| |é){0,6}") {
         if let Err(error) = AnyCluster::of(Writers { count: 3, writes: &[] }, &cutting(&[&entry])) {
-            prop_assert!(error.starts_with(&format!("`{entry}` in `partitions.cut`: ")), "{error}");
+            prop_assert!(error.to_string().starts_with(&format!("`{entry}` in `partitions.cut`: ")), "{error}");
         }
     }
 
@@ -347,7 +347,7 @@ proptest! {
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
-        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap()).map_err(TestCaseError::fail)?;
+        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap())?;
         prop_assert_eq!(explore(&later, &settings, &Silent).statistics().widths.clone(), widths);
     }
 }

@@ -269,11 +269,7 @@ fn timeouts_match_the_reference() {
         agree(|| protocol.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
         let [first, later] = [(); 2].map(|()| AnyCluster::of(protocol.clone(), &environment).unwrap());
         let count = early_timeouts(&first);
-        later
-            .internals()
-            .tables
-            .restore_tables(&first.internals().tables.save_tables().unwrap())
-            .map_err(TestCaseError::fail)?;
+        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap())?;
         prop_assert_eq!(early_timeouts(&later), count);
         with_early.update(|cases| cases + u32::from(count > 0));
         Ok(())

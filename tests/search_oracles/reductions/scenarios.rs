@@ -231,7 +231,7 @@ fn guided(case: &Case, properties: &[String], text: &str) -> Option<Decisions> {
             _ => Some(answer.decided().decisions().clone()),
         },
         Err(error) => {
-            assert!(error.contains("no run fits"), "{error}\n{text}");
+            assert!(error.to_string().contains("no run fits"), "{error}\n{text}");
             None
         }
     }

@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 
 use super::error::LogError;
 use super::lines::Lines;
+use super::mapping::error::LineError;
 use super::mapping::translate::{ADDED_FIELDS, Translator};
 use super::model::Model;
 use super::pattern::Extent;
@@ -67,7 +68,7 @@ impl<'m> Reader<'m> {
         while let Some((line, text)) = records.next().map_err(in_file)? {
             let number = self.summary.places.add(line);
             self.record(number, &unwrapped(&text), stem)
-                .map_err(|problem| self.summary.places.get(number).error(problem))?;
+                .map_err(|problem| self.summary.places.get(number).error(problem.to_string()))?;
         }
         Ok(())
     }
@@ -77,12 +78,12 @@ impl<'m> Reader<'m> {
         match self.translator.translate(number, &Parsed::of(json), &Form::Json) {
             Ok(Some(line)) => self.lines.push(&line),
             Ok(None) => self.skip(number, &json.to_string(), &Form::Json),
-            Err(problem) => return Err(LogError::Line { number: line, problem }),
+            Err(problem) => return Err(LogError::Line { number: line, problem: problem.to_string() }),
         }
         Ok(())
     }
 
-    fn record(&mut self, number: usize, text: &str, file: Option<&str>) -> Result<(), String> {
+    fn record(&mut self, number: usize, text: &str, file: Option<&str>) -> Result<(), LineError> {
         let Fields { mut members, form, prefix } = Fields::parse(text)?;
         let source = prefix.source.or(file);
         if !self.model.mapping.rules.is_empty() {

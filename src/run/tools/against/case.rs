@@ -9,6 +9,7 @@ use quorate_core::trace::{Labels, Trace};
 
 use super::changed::Changed;
 use super::divergence::{self, Divergence};
+use super::error::VersionError;
 use super::locate::{Clues, Edits, Place, Places, Undone};
 use super::runs::{self, Runs, Side};
 use super::version::{Answer, Answers, Question, Version};
@@ -87,9 +88,9 @@ pub(super) struct Case<'a> {
 pub(super) fn guarded<T>(
     entry: &dyn Entry,
     runner: Runner<'_>,
-    step: impl FnOnce() -> Result<T, String>,
-) -> Result<T, String> {
-    supervised(Purpose::Analysis, entry, runner.for_trials(), |_| step()).map_err(|unknown| unknown.to_string())?
+    step: impl FnOnce() -> Result<T, VersionError>,
+) -> Result<T, VersionError> {
+    supervised(Purpose::Analysis, entry, runner.for_trials(), |_| step()).map_err(VersionError::Trial)?
 }
 
 /// The file and the line at which the model's code fails at the end of a run.
@@ -205,10 +206,10 @@ impl<'a> Case<'a> {
 
         let trial = Trial::new(purpose, check, entry, runner.for_trials()).with_work(purpose.work(entry) / 2);
         let found = trial.paid_from(pool).run(|meter, _| self.differing_run(purpose.states(entry), meter));
-        found.unwrap_or_else(|unknown| Err(unknown.to_string())).unwrap_or_else(Runs::Unknown)
+        found.map_err(VersionError::Trial).flatten().unwrap_or_else(|error| Runs::Unknown(error.to_string()))
     }
 
-    fn differing_run(&self, pairs_max: u64, meter: &Meter<'_>) -> Result<Runs, String> {
+    fn differing_run(&self, pairs_max: u64, meter: &Meter<'_>) -> Result<Runs, VersionError> {
         let Subject { check, entry, base, runner, .. } = self.subject;
         let new = || Local::new(entry, &check.instance);
         let base = || base.version.walker(&self.old.instance, runner);
@@ -216,7 +217,7 @@ impl<'a> Case<'a> {
             Runs::Only(side, run) => (side, run),
             Runs::Same => return Ok(Runs::Same),
             Runs::SameUpTo(steps) => return Ok(Runs::SameUpTo(steps)),
-            Runs::Unknown(reason) => return Err(reason),
+            Runs::Unknown(reason) => return Ok(Runs::Unknown(reason)),
         };
         // Labels are slow in a system that was searched.
         let of_base = if side == Side::Base { runs::worded(&mut *base()?, &run)? } else { None };
@@ -240,17 +241,19 @@ pub(super) struct Subject<'a> {
 
 impl<'a> Subject<'a> {
     /// Runs the check in the base.
-    pub(super) fn compare(self) -> Result<Compared<'a>, String> {
+    pub(super) fn compare(self) -> Result<Compared<'a>, VersionError> {
         let Self { check, entry, outcome, base, runner, .. } = self;
         let new = &Answers::of(check, outcome);
         if base.edits.are_ruled_out {
             let same = Compared::Same { has_counts: true };
-            return if new.is_open() { Err("the new version is undecided".to_owned()) } else { Ok(same) };
+            return if new.is_open() { Err(VersionError::Undecided { version: "the new version" }) } else { Ok(same) };
         }
 
         let work = Purpose::Base.work(entry).max(outcome.work.saturating_mul(BASE_FACTOR));
         let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
-        let old = runner.division().remembered(&Key::Base(&digest_of(check)), || base.version.answers(question));
+        // The file of a share keeps the error as text.
+        let ask = || base.version.answers(question).map_err(|error| error.to_string());
+        let old = runner.division().remembered(&Key::Base(&digest_of(check)), ask);
         if let Some(model) = base.model() {
             // The base may have other parameters, and its file another name.
             let own = old.as_ref().map_or_else(|_| check.instance.to_instance(), |old| old.instance.clone());
@@ -262,7 +265,8 @@ impl<'a> Subject<'a> {
             Ok(old) => old,
             Err(reason) => return Ok(Compared::OnlyInNew(reason)),
         };
-        let undecided = || format!("{} is undecided", if new.is_open() { "the new version" } else { "the base" });
+        let undecided =
+            || VersionError::Undecided { version: if new.is_open() { "the new version" } else { "the base" } };
         match Changed::of(self.ix, outcome, &old, new) {
             Some(changed) => {
                 Case::new(self, changed, old).map(|case| Compared::Changed(Box::new(case))).ok_or_else(undecided)
@@ -284,6 +288,6 @@ impl<'a> Subject<'a> {
             let mut own = Local::new(self.entry, &trace.instance)?;
             divergence::divergence(trace, labels, &mut own, &mut *other.walker(&instance, self.runner)?)
         };
-        guarded(self.entry, self.runner, follow).unwrap_or_else(Divergence::Unknown)
+        guarded(self.entry, self.runner, follow).unwrap_or_else(|error| Divergence::Unknown(error.to_string()))
     }
 }

@@ -55,9 +55,8 @@ pub(crate) fn compare(
             (_, None) => Err("the new version has no verdicts".to_owned()),
             (Ok(base), Some(outcome)) => {
                 let entry = workspace.entry(&job.check.instance.protocol).unwrap_or(job.entry);
-                guarded(entry, runner, || {
-                    Subject { ix, check: &job.check, entry, checked, outcome, base, runner }.compare()
-                })
+                let subject = Subject { ix, check: &job.check, entry, checked, outcome, base, runner };
+                guarded(entry, runner, || subject.compare()).map_err(|error| error.to_string())
             }
         };
         match compared {

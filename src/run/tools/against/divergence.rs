@@ -7,6 +7,7 @@ use quorate_core::system::{Action, InFlight, PropertyKind, Snapshot};
 use quorate_core::trace::{Change, Labels, Part, Phrase, Step, Trace};
 use serde_json::Value as Json;
 
+use super::error::VersionError;
 use super::walker::{Local, START, Walker, matching, targets};
 use crate::run::explain::causes::essence;
 
@@ -51,7 +52,7 @@ pub(super) fn divergence(
     labels: &Labels,
     own: &mut Local,
     other: &mut dyn Walker,
-) -> Result<Divergence, String> {
+) -> Result<Divergence, VersionError> {
     let ignored = unshared_fields(labels.start(), other.start());
     if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels) {
         return Ok(divergence);

@@ -22,6 +22,7 @@ mod case;
 mod changed;
 mod compare;
 mod divergence;
+mod error;
 mod followup;
 mod group;
 mod known;

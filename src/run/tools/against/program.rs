@@ -15,6 +15,7 @@ use quorate_core::trace::{Phrase, Step};
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
+use super::error::VersionError;
 use super::messages::{Reply, Request, VERSION, WalkRequest};
 use super::walker::Walker;
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON, PYTHON_CACHE};
@@ -29,9 +30,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The work of sending one request and reading its reply, in steps of the full search.
 const REQUEST_WORK: u64 = 1_000;
 
-const REMEDY: &str = "expected a program that was built with a release of quorate after 0.9: \
-                      build the base with this release, or check this change without `--against`";
-
 /// A program with the command line of quorate. It runs in a folder of its own.
 pub(crate) struct Program {
     file: PathBuf,
@@ -43,14 +41,14 @@ impl Program {
     ///
     /// # Errors
     /// If it cannot be a base.
-    pub(crate) fn new(file: &Path, interrupt: Interrupt<'_>) -> Result<Self, String> {
-        let scratch = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(|error| error.to_string())?;
+    pub(crate) fn new(file: &Path, interrupt: Interrupt<'_>) -> Result<Self, VersionError> {
+        let scratch = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(VersionError::Scratch)?;
         // This keeps it from using a project above its folder.
-        std::fs::write(scratch.path().join("quorate.toml"), "").map_err(|error| error.to_string())?;
+        std::fs::write(scratch.path().join("quorate.toml"), "").map_err(VersionError::Scratch)?;
 
         let program = Self { file: file.to_owned(), scratch };
         let greeting = program.spawn(None, interrupt)?.receive::<()>(Duration::ZERO);
-        greeting.map_err(|reason| format!("{reason}\n  {REMEDY}"))?;
+        greeting.map_err(|reason| VersionError::NoGreeting(Box::new(reason)))?;
         Ok(program)
     }
 
@@ -80,17 +78,17 @@ impl Program {
     }
 
     /// Starts it as a base, and waits until it is ready. `model` is the file of the protocol, if that has one.
-    pub(super) fn start<'a>(&self, model: Option<&str>, interrupt: Interrupt<'a>) -> Result<Process<'a>, String> {
+    pub(super) fn start<'a>(&self, model: Option<&str>, interrupt: Interrupt<'a>) -> Result<Process<'a>, VersionError> {
         let mut process = self.spawn(model, interrupt)?;
         process.receive::<()>(Duration::ZERO)?;
         Ok(process)
     }
 
-    fn spawn<'a>(&self, model: Option<&str>, interrupt: Interrupt<'a>) -> Result<Process<'a>, String> {
+    fn spawn<'a>(&self, model: Option<&str>, interrupt: Interrupt<'a>) -> Result<Process<'a>, VersionError> {
         let mut command = self.command();
         command.args(["check", "--as-base"]).args(model.map(|file| format!("--load={file}")));
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().map_err(|error| format!("cannot start it: {error}"))?;
+        let mut child = command.spawn().map_err(VersionError::NotStarted)?;
 
         // Reading a pipe has no timeout, but receiving from a channel has.
         let out = child.stdout.take().expect("it is piped");
@@ -121,8 +119,8 @@ pub(super) struct Process<'a> {
 
 impl Process<'_> {
     /// Returns the answer to a request that takes at most `time`.
-    pub(super) fn ask<T: DeserializeOwned>(&mut self, request: &Request, time: Duration) -> Result<T, String> {
-        let line = serde_json::to_string(request).map_err(|error| error.to_string())? + "\n";
+    pub(super) fn ask<T: DeserializeOwned>(&mut self, request: &Request, time: Duration) -> Result<T, VersionError> {
+        let line = serde_json::to_string(request).map_err(VersionError::UnwritableRequest)? + "\n";
         self.request_count += 1;
         if let Some(input) = &mut self.child.stdin {
             // If it has ended, the wait for its reply reports how.
@@ -131,28 +129,28 @@ impl Process<'_> {
         self.receive(time)
     }
 
-    fn receive<T: DeserializeOwned>(&mut self, time: Duration) -> Result<T, String> {
+    fn receive<T: DeserializeOwned>(&mut self, time: Duration) -> Result<T, VersionError> {
         let Reply { version, answer, work } = self.next_reply(time.saturating_add(PATIENCE))?;
         if version != VERSION {
-            return Err(format!("its answers have version {version}, and this release reads version {VERSION}"));
+            return Err(VersionError::OtherRelease { version });
         }
 
         self.walk_work = work;
-        serde_json::from_value(answer?).map_err(|error| format!("its answer cannot be read: {error}"))
+        serde_json::from_value(answer.map_err(VersionError::Remote)?).map_err(VersionError::UnreadableAnswer)
     }
 
-    fn next_reply(&mut self, timeout: Duration) -> Result<Reply, String> {
+    fn next_reply(&mut self, timeout: Duration) -> Result<Reply, VersionError> {
         let started = Instant::now();
         loop {
             let received = self.replies.recv_timeout(POLL_INTERVAL);
             match received {
-                _ if self.interrupt.is_set() => return Err("the run was interrupted".to_owned()),
+                _ if self.interrupt.is_set() => return Err(VersionError::Interrupted),
                 Ok(reply) => return Ok(reply),
                 Err(RecvTimeoutError::Disconnected) => {
-                    return Err(format!("it has ended without an answer ({})", self.end()));
+                    return Err(VersionError::Ended { status: self.end() });
                 }
                 Err(RecvTimeoutError::Timeout) if started.elapsed() > timeout => {
-                    return Err("it does not answer".to_owned());
+                    return Err(VersionError::Silent);
                 }
                 Err(RecvTimeoutError::Timeout) => {}
             }
@@ -182,12 +180,12 @@ pub(super) struct Remote<'a> {
 }
 
 impl<'a> Remote<'a> {
-    pub(super) fn new(mut process: Process<'a>, instance: &Instance) -> Result<Self, String> {
+    pub(super) fn new(mut process: Process<'a>, instance: &Instance) -> Result<Self, VersionError> {
         let start = process.ask(&Request::Start(Box::new(instance.clone())), Duration::ZERO)?;
         Ok(Self { process, start })
     }
 
-    fn ask<T: DeserializeOwned>(&mut self, request: WalkRequest) -> Result<T, String> {
+    fn ask<T: DeserializeOwned>(&mut self, request: WalkRequest) -> Result<T, VersionError> {
         self.process.ask(&Request::Walk(request), Duration::ZERO)
     }
 }
@@ -197,23 +195,23 @@ impl Walker for Remote<'_> {
         &self.start
     }
 
-    fn actions(&mut self, state: usize) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, state: usize) -> Result<Vec<Action>, VersionError> {
         self.ask(WalkRequest::Actions { state })
     }
 
-    fn take(&mut self, state: usize, index: usize) -> Result<usize, String> {
+    fn take(&mut self, state: usize, index: usize) -> Result<usize, VersionError> {
         self.ask(WalkRequest::Take { state, index })
     }
 
-    fn step(&mut self, state: usize, index: usize) -> Result<Step, String> {
+    fn step(&mut self, state: usize, index: usize) -> Result<Step, VersionError> {
         self.ask(WalkRequest::Step { state, index })
     }
 
-    fn phrase(&mut self, state: usize, index: usize, effects: &[Step; 2]) -> Result<Option<Phrase>, String> {
+    fn phrase(&mut self, state: usize, index: usize, effects: &[Step; 2]) -> Result<Option<Phrase>, VersionError> {
         self.ask(WalkRequest::Phrase { state, index, effects: Box::new(effects.clone()) })
     }
 
-    fn texts(&mut self, state: usize, index: usize, actions: &[Action]) -> Result<Vec<String>, String> {
+    fn texts(&mut self, state: usize, index: usize, actions: &[Action]) -> Result<Vec<String>, VersionError> {
         self.ask(WalkRequest::Texts { state, index, actions: actions.to_vec() })
     }
 

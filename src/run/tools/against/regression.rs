@@ -25,6 +25,7 @@ use toml_edit::{InlineTable, Value};
 
 use super::case::{Base, Case, Shown, Subject, blame_feature, guarded};
 use super::changed::{Changed, Flip};
+use super::error::VersionError;
 use super::locate::Places;
 use super::version::{Answer, Answers, Question, broken_safety, is_safety};
 use crate::project::{ModelOptions, Workspace, models};
@@ -140,7 +141,7 @@ impl Suspect<'_> {
         let counted = match self.ask_base(&check, &new) {
             Ok(old) => self.compare(&check, old),
             Err(_) if self.runner.for_trials().is_cut() => Err(Excuse::BaseUndecided),
-            Err(reason) => self.of_new_instance(&check, reason),
+            Err(reason) => self.of_new_instance(&check, reason.to_string()),
         };
         counted.map_or_else(Judgement::Excused, |(regression, places)| Judgement::Counts(Box::new(regression), places))
     }
@@ -161,7 +162,7 @@ impl Suspect<'_> {
         self.checked.check.method.filter(|method| *method == Method::Reduced && is_duplicating)
     }
 
-    fn ask_base(&self, check: &CheckRequest, new: &Answers) -> Result<Answers, String> {
+    fn ask_base(&self, check: &CheckRequest, new: &Answers) -> Result<Answers, VersionError> {
         let Self { entry, runner, .. } = *self;
         let work = Purpose::Base.work(entry);
         let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };

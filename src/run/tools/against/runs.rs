@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use quorate_core::system::Action;
 
+use super::error::VersionError;
 use super::walker::{START, Walker, matching, targets};
 use crate::run::explain::causes::essence;
 use crate::run::trial::Meter;
@@ -39,7 +40,7 @@ pub(super) fn only_in_one(
     walkers: &mut [&mut dyn Walker; 2],
     pairs_max: u64,
     meter: &Meter<'_>,
-) -> Result<Runs<Action>, String> {
+) -> Result<Runs<Action>, VersionError> {
     let mut pairs: IndexMap<[Vec<usize>; 2], Origin> = IndexMap::new();
     pairs.insert([vec![START], vec![START]], (None, 0));
     // An action for each essence, and the place of each action's essence.
@@ -84,7 +85,7 @@ pub(super) fn only_in_one(
 }
 
 /// A run in the words of a version. `None` if that does not allow its first step.
-pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<String>>, String> {
+pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<String>>, VersionError> {
     let mut states = vec![START];
     let mut taken = Vec::new();
     let mut last = None;

@@ -9,6 +9,7 @@ use quorate_core::memory::Ceiling;
 use serde_json::{Value as Json, json};
 
 use super::case::guarded;
+use super::error::VersionError;
 use super::messages::{Reply, Request, VERSION, WalkRequest};
 use super::version::{ParameterRow, decide};
 use super::walker::{Local, Walker};
@@ -26,8 +27,8 @@ pub(crate) fn serve(
 
     let mut server = Server { workspace, runner, walk: None };
     for line in input.lines() {
-        let request = serde_json::from_str(&line?).map_err(|error| format!("it cannot read the request: {error}"));
-        let answer = request.and_then(|request| server.answer(request));
+        let request = serde_json::from_str(&line?).map_err(VersionError::UnreadableRequest);
+        let answer = request.and_then(|request| server.answer(request)).map_err(|error| error.to_string());
         reply(answer, server.walk.as_ref().map_or(0, |(_, walker)| walker.work()), out)?;
     }
     Ok(())
@@ -52,7 +53,7 @@ struct Server<'a> {
 }
 
 impl<'a> Server<'a> {
-    fn answer(&mut self, request: Request) -> Result<Json, String> {
+    fn answer(&mut self, request: Request) -> Result<Json, VersionError> {
         match request {
             Request::Parameters { protocol } => Ok(json!(ParameterRow::all(self.entry(&protocol)?))),
             Request::Check(check) => {
@@ -68,18 +69,18 @@ impl<'a> Server<'a> {
                 Ok(json!(walker.start()))
             }
             Request::Walk(request) => {
-                let (entry, walker) = self.walk.as_mut().ok_or("no walk has begun")?;
+                let (entry, walker) = self.walk.as_mut().ok_or(VersionError::NoWalk)?;
                 guarded(*entry, self.runner, || walk(walker, request))
             }
         }
     }
 
-    fn entry(&self, protocol: &str) -> Result<&'a dyn Entry, String> {
-        self.workspace.entry(protocol).ok_or_else(|| format!("it has no protocol `{protocol}`"))
+    fn entry(&self, protocol: &str) -> Result<&'a dyn Entry, VersionError> {
+        self.workspace.entry(protocol).ok_or_else(|| VersionError::UnknownProtocol { protocol: protocol.to_owned() })
     }
 }
 
-fn walk(walker: &mut Local, request: WalkRequest) -> Result<Json, String> {
+fn walk(walker: &mut Local, request: WalkRequest) -> Result<Json, VersionError> {
     Ok(match request {
         WalkRequest::Actions { state } => json!(walker.actions(state)?),
         WalkRequest::Take { state, index } => json!(walker.take(state, index)?),

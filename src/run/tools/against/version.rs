@@ -14,6 +14,7 @@ use quorate_core::trace::Labels;
 use serde::{Deserialize, Serialize};
 use toml_edit::{InlineTable, Value};
 
+use super::error::VersionError;
 use super::messages::{BaseCheck, Request};
 use super::program::{Program, Remote};
 use super::walker::{Local, Walker};
@@ -132,7 +133,7 @@ pub(super) struct Question<'a> {
 
 impl Question<'_> {
     /// With expectations, the search stops where that of the new version would.
-    fn base_check(self, with_expectations: bool) -> Result<BaseCheck, String> {
+    fn base_check(self, with_expectations: bool) -> Result<BaseCheck, VersionError> {
         let check = self.check;
         Ok(BaseCheck {
             protocol: check.instance.protocol.clone(),
@@ -148,9 +149,10 @@ impl Question<'_> {
         })
     }
 
-    fn keys(self, with_expectations: bool) -> Result<String, String> {
+    fn keys(self, with_expectations: bool) -> Result<String, VersionError> {
         let check = self.check;
-        let mut keys = ModelOptions::as_given(check, self.entry).keys().map_err(|error| error.to_string())?;
+        let mut keys =
+            ModelOptions::as_given(check, self.entry).keys().map_err(|error| VersionError::Spec(error.to_string()))?;
         keys.extend(check.scenario.iter().map(|scenario| format!("scenario = {}\n", Value::from(scenario.text()))));
         let is_written = |expected: &Expected| !matches!(expected, Expected::NotSeen | Expected::Anything);
         let written = check
@@ -178,7 +180,7 @@ impl Question<'_> {
 
 impl Version {
     /// An error says why this version cannot run the check.
-    pub(super) fn answers(&self, question: Question<'_>) -> Result<Answers, String> {
+    pub(super) fn answers(&self, question: Question<'_>) -> Result<Answers, VersionError> {
         // An expectation may name a property that this version lacks.
         let Ok(answers) = self.ask(question, true) else { return self.ask(question, false) };
 
@@ -192,7 +194,7 @@ impl Version {
         Ok(answers)
     }
 
-    fn ask(&self, question: Question<'_>, with_expectations: bool) -> Result<Answers, String> {
+    fn ask(&self, question: Question<'_>, with_expectations: bool) -> Result<Answers, VersionError> {
         let Question { runner, pool, .. } = question;
         let mut check = question.base_check(with_expectations)?;
         match self {
@@ -217,7 +219,11 @@ impl Version {
         }
     }
 
-    pub(super) fn walker<'r>(&self, instance: &Instance, runner: Runner<'r>) -> Result<Box<dyn Walker + 'r>, String> {
+    pub(super) fn walker<'r>(
+        &self,
+        instance: &Instance,
+        runner: Runner<'r>,
+    ) -> Result<Box<dyn Walker + 'r>, VersionError> {
         Ok(match self {
             Self::Model(entry) => Box::new(Local::new(&**entry, instance)?),
             Self::Program(program, model) => {
@@ -233,7 +239,7 @@ pub(super) fn decide(
     asked: &BaseCheck,
     runner: Runner<'_>,
     pool: Option<&WorkPool>,
-) -> Result<Answers, String> {
+) -> Result<Answers, VersionError> {
     let check = parse(entry, asked)?;
     let paths = if asked.has_traces { Paths::Violations } else { Paths::None };
     let mut trial = Trial::new(Purpose::Base, &check, entry, runner.for_trials()).like_the_check().with_paths(paths);
@@ -260,18 +266,19 @@ pub(super) fn decide(
             let raises = || checked.traces().any(|trace| Labels::of(trace, &[entry]).breakdown().is_some());
             Ok(Answers { raises: answers.raises || raises(), ..answers })
         }
-        (None, Some((_, sentence))) => Err(sentence),
-        (None, None) => Err("the run has ended before".to_owned()),
+        (None, Some((_, sentence))) => Err(VersionError::Failed(sentence)),
+        (None, None) => Err(VersionError::NotRun),
     }
 }
 
 /// The check with the defaults of this version. An error has no place and no advice, because no user wrote this spec.
-fn parse(entry: &dyn Entry, asked: &BaseCheck) -> Result<CheckRequest, String> {
+fn parse(entry: &dyn Entry, asked: &BaseCheck) -> Result<CheckRequest, VersionError> {
     let text = format!("protocol = {}\n[[check]]\nname = \"base\"\n{}", Value::from(entry.card().name), asked.keys);
     let parsed = spec::parse(Source { name: "the check".to_owned(), text, from_options: true }, &[entry]);
-    let parsed = parsed.map_err(|all| all.mistakes.first().map(|it| it.wrong.clone()).unwrap_or_default())?;
+    let parsed = parsed
+        .map_err(|all| VersionError::Spec(all.mistakes.first().map(|it| it.wrong.clone()).unwrap_or_default()))?;
 
-    let mut check = parsed.checks.into_iter().next().ok_or("the request has no check")?;
+    let mut check = parsed.checks.into_iter().next().ok_or(VersionError::NoCheck)?;
     let testable = spec::testable_assumptions(entry).into_iter().map(|card| card.name.to_owned());
     let tested = Vec::from_iter(testable.filter(|name| asked.tested_assumptions.contains(name)));
     if !tested.is_empty() {

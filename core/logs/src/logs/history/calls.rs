@@ -71,7 +71,8 @@ impl History {
         let call_count = pairs.len();
         let mut history = Self { keys, values, initial: Values::NIL, object, call_count, skipped };
         let function = |(placed, _): &Pair| {
-            word("function", &placed.event.function, object.functions()).map_err(|problem| error(placed.line, problem))
+            word("function", &placed.event.function, object.functions())
+                .map_err(|unknown| error(placed.line, unknown.to_string()))
         };
         let functions = pairs.iter().map(function).collect::<Result<Vec<_>, _>>()?;
         let has_tuples =

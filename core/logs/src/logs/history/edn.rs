@@ -6,11 +6,30 @@
 //! Valid JSON is read here too, because `serde_json` rounds large numbers.
 
 use super::datum::Datum;
-use crate::logs::text::fields::{DEPTH_MAX, too_deep};
+use crate::logs::text::fields::{DEPTH_MAX, TooDeep};
 use crate::logs::text::notation::{Notation, Reach, json_value};
 
 /// EDN and JSON.
 pub(super) const NOTATION: Notation = Notation { key_starts: &['"', ':'], has_comment_lines: true, map, annotation };
+
+/// Why a text is not one value in EDN or JSON.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SyntaxError {
+    #[error("invalid JSON: {}", .0.to_string().replace(" line 1 column ", " column "))]
+    Json(serde_json::Error),
+    #[error("invalid EDN: a key has no value")]
+    NoValue,
+    #[error("invalid EDN: unexpected `{0}`")]
+    Unexpected(char),
+    #[error("invalid EDN: it ends too early")]
+    EarlyEnd,
+    #[error("invalid EDN: a string does not end")]
+    OpenString,
+    #[error("expected the end of the line after the first call")]
+    SecondCall,
+    #[error(transparent)]
+    TooDeep(#[from] TooDeep),
+}
 
 /// Whether the map at the start of `text` is in JSON. One that is empty so far is in both notations.
 pub(super) fn is_json(text: &str) -> bool {
@@ -37,18 +56,18 @@ fn is_tag(text: &str) -> bool {
 }
 
 /// The value at the start of `text`, and what follows it.
-pub(super) fn value(text: &str) -> Result<(Datum, &str), String> {
+pub(super) fn value(text: &str) -> Result<(Datum, &str), SyntaxError> {
     if !is_json(text) {
         return Parser::new(text, Mode::Edn).finish();
     }
     if let Some(Err(error)) = serde_json::Deserializer::from_str(text).into_iter::<serde::de::IgnoredAny>().next() {
-        return Err(format!("invalid JSON: {}", error.to_string().replace(" line 1 column ", " column ")));
+        return Err(SyntaxError::Json(error));
     }
     Parser::new(text, Mode::Json).finish()
 }
 
 /// The EDN value at the start of `text`, even if it is a map whose keys are strings.
-pub(super) fn edn_value(text: &str) -> Result<(Datum, &str), String> {
+pub(super) fn edn_value(text: &str) -> Result<(Datum, &str), SyntaxError> {
     Parser::new(text, Mode::Edn).finish()
 }
 
@@ -72,7 +91,7 @@ impl<'t> Parser<'t> {
         Self { rest, mode }
     }
 
-    fn finish(mut self) -> Result<(Datum, &'t str), String> {
+    fn finish(mut self) -> Result<(Datum, &'t str), SyntaxError> {
         Ok((self.value(0)?, self.rest))
     }
 
@@ -83,7 +102,7 @@ impl<'t> Parser<'t> {
         if is_whole { Reach::Whole(offset) } else { Reach::Damaged(offset) }
     }
 
-    fn value(&mut self, depth: usize) -> Result<Datum, String> {
+    fn value(&mut self, depth: usize) -> Result<Datum, SyntaxError> {
         match self.peek(depth)? {
             '[' => self.items(']', depth).map(Datum::List),
             '(' => self.items(')', depth).map(Datum::List),
@@ -91,7 +110,7 @@ impl<'t> Parser<'t> {
                 let mut items = self.items('}', depth)?.into_iter();
                 let mut entries = Vec::with_capacity(items.len() / 2);
                 while let Some(key) = items.next() {
-                    entries.push((key, items.next().ok_or("invalid EDN: a key has no value")?));
+                    entries.push((key, items.next().ok_or(SyntaxError::NoValue)?));
                 }
                 Ok(Datum::map(entries))
             }
@@ -106,7 +125,7 @@ impl<'t> Parser<'t> {
                 self.word();
                 self.value(depth + 1)
             }
-            end @ (']' | ')' | '}') => Err(format!("invalid EDN: unexpected `{end}`")),
+            end @ (']' | ')' | '}') => Err(SyntaxError::Unexpected(end)),
             _ => Ok(match (self.word(), self.mode) {
                 (_, Mode::Skip) => Datum::Nil,
                 (word, Mode::Edn | Mode::Json) => Datum::word(word),
@@ -115,9 +134,9 @@ impl<'t> Parser<'t> {
     }
 
     /// The next letter that is no space, and in no comment or discarded value.
-    fn peek(&mut self, depth: usize) -> Result<char, String> {
+    fn peek(&mut self, depth: usize) -> Result<char, SyntaxError> {
         if depth > DEPTH_MAX {
-            return Err(too_deep());
+            return Err(TooDeep.into());
         }
         loop {
             self.rest = self.rest.trim_start_matches(|letter| self.is_space(letter));
@@ -127,12 +146,12 @@ impl<'t> Parser<'t> {
                     self.rest = &self.rest[2..];
                     self.value(depth + 1)?;
                 }
-                next => return next.ok_or_else(|| "invalid EDN: it ends too early".to_owned()),
+                next => return next.ok_or(SyntaxError::EarlyEnd),
             }
         }
     }
 
-    fn items(&mut self, end: char, depth: usize) -> Result<Vec<Datum>, String> {
+    fn items(&mut self, end: char, depth: usize) -> Result<Vec<Datum>, SyntaxError> {
         self.rest = &self.rest[1..];
         let mut items = Vec::new();
         while self.peek(depth)? != end {
@@ -154,7 +173,7 @@ impl<'t> Parser<'t> {
     }
 
     /// Strings have the escapes of JSON, and may contain line breaks.
-    fn string(&mut self) -> Result<Datum, String> {
+    fn string(&mut self) -> Result<Datum, SyntaxError> {
         let mut is_escaped = true;
         let is_end = |letter| {
             let is_end = letter == '"' && !is_escaped;
@@ -163,7 +182,7 @@ impl<'t> Parser<'t> {
         };
         let Some(end) = self.rest.find(is_end) else {
             self.rest = "";
-            return Err("invalid EDN: a string does not end".to_owned());
+            return Err(SyntaxError::OpenString);
         };
         let quoted;
         (quoted, self.rest) = self.rest.split_at(end + 1);

@@ -86,7 +86,8 @@ impl Event {
         };
         Ok(Some(Self {
             process: required("process", process)?,
-            phase: word("type", &required("type", phase)?, &PHASES).map_err(Problem::Content)?,
+            phase: word("type", &required("type", phase)?, &PHASES)
+                .map_err(|unknown| Problem::Content(unknown.to_string()))?,
             function: required("f", function)?,
             key_lookalike: others.into_iter().find(|(name, _)| key.is_none() && is_like_key(name)).map(Box::new),
             key: key.and_then(|key| key.text()),
@@ -110,14 +111,14 @@ pub(super) fn is_of_jepsen_logger(record: &str) -> bool {
 fn map(record: &str) -> Result<Option<Datum>, Problem> {
     let message = Prefix::of(record).message;
     if message.starts_with('{') {
-        return only_map(message).map(Some).map_err(Problem::Syntax);
+        return only_map(message).map(Some).map_err(|error| Problem::Syntax(error.to_string()));
     }
     if let Some(columns) = columns(record)? {
         return Ok(Some(columns));
     }
     match first_map(record).map(|at| only_map(&record[at..])) {
         Some(Ok(map)) => Ok(Some(map)),
-        Some(Err(problem)) if mentions_call(record) => Err(Problem::Syntax(problem)),
+        Some(Err(problem)) if mentions_call(record) => Err(Problem::Syntax(problem.to_string())),
         None if mentions_call(record) => Err(Problem::Syntax("expected a call to begin with `{`".to_owned())),
         Some(Err(_)) | None => Ok(None),
     }
@@ -128,9 +129,9 @@ fn first_map(record: &str) -> Option<usize> {
     record.match_indices('{').map(|(at, _)| at).find(begins_map)
 }
 
-fn only_map(text: &str) -> Result<Datum, String> {
+fn only_map(text: &str) -> Result<Datum, edn::SyntaxError> {
     let (map, rest) = edn::value(text)?;
-    if mentions_call(rest) { Err("expected the end of the line after the first call".to_owned()) } else { Ok(map) }
+    if mentions_call(rest) { Err(edn::SyntaxError::SecondCall) } else { Ok(map) }
 }
 
 /// Whether a text has the fields of a call. Skipping it could change the verdict.
@@ -156,7 +157,7 @@ fn columns(line: &str) -> Result<Option<Datum>, Problem> {
     let mut rest = &line[start..];
     for name in ["type", "f", "value"] {
         let datum;
-        (datum, rest) = edn::edn_value(rest).map_err(Problem::Syntax)?;
+        (datum, rest) = edn::edn_value(rest).map_err(|error| Problem::Syntax(error.to_string()))?;
         entries.push((Datum::word(name), datum));
     }
     Ok(Some(Datum::map(entries)))

@@ -1,5 +1,6 @@
 //! The rules that translate a log into the model's terms.
 
+pub(super) mod error;
 mod sentence;
 pub(super) mod translate;
 mod usage;

@@ -4,9 +4,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
-use quorate_system::nearest::nearest;
+
 use serde_json::Value as Json;
 
+use super::error::{LineError, UnknownName};
 use super::usage::{Fate, Usage};
 use super::{Assignment, Expression, Key, Mapping, Rule};
 use crate::logs::line::{Event, Line};
@@ -41,7 +42,7 @@ struct Draft {
     /// Whether the event was given, and not inferred from other keys.
     has_event: bool,
     /// The first assignment of a rule that failed.
-    problem: Option<String>,
+    problem: Option<LineError>,
 }
 
 impl<'m> Translator<'m> {
@@ -69,8 +70,8 @@ impl<'m> Translator<'m> {
         number: usize,
         json: &Parsed<'_>,
         form: &Form,
-    ) -> Result<Option<Line>, String> {
-        let Parsed::Object(members) = json else { return Err("expected a JSON object".to_owned()) };
+    ) -> Result<Option<Line>, LineError> {
+        let Parsed::Object(members) = json else { return Err(LineError::NoObject) };
         if *form != Form::Json && !self.is_meant(json, members, form) {
             self.usage.observe(number, json, Fate::Silent);
             return Ok(None);
@@ -84,7 +85,7 @@ impl<'m> Translator<'m> {
                 // Logfmt has no nesting: `state.role=Leader`.
                 let (key, path) = key.split_once('.').map_or((key, None), |(key, path)| (key, Some(path)));
                 let path = path.map(|path| FieldPath::default().join_within_limit(path)).transpose()?;
-                let key = word("key", key, &Key::WORDS).map_err(|error| error + "; other formats need a mapping")?;
+                let key = word("key", key, &Key::WORDS).map_err(LineError::UnknownKey)?;
                 self.assign(&mut draft, key, &path.unwrap_or_default(), value)?;
             }
         }
@@ -110,11 +111,11 @@ impl<'m> Translator<'m> {
             return Err(problem);
         }
         if matches!(line.event, Event::State | Event::Send) && !line.before.is_empty() {
-            return Err(format!("a `{}` line is not a step, so it cannot have `before`", line.event.word()));
+            return Err(LineError::NeedlessBefore { event: line.event.word() });
         }
         let has_input = !line.input.is_empty() || line.from.is_some() || line.to.is_some();
         if matches!(line.event, Event::State | Event::Crash | Event::Restart) && has_input {
-            return Err(format!("a `{}` line cannot have a message, a timer or a choice", line.event.word()));
+            return Err(LineError::NeedlessInput { event: line.event.word() });
         }
         Ok((!is_silent).then_some(line))
     }
@@ -187,7 +188,7 @@ impl<'m> Translator<'m> {
         true
     }
 
-    fn assign(&mut self, draft: &mut Draft, key: Key, path: &FieldPath, value: &Parsed<'_>) -> Result<(), String> {
+    fn assign(&mut self, draft: &mut Draft, key: Key, path: &FieldPath, value: &Parsed<'_>) -> Result<(), LineError> {
         let line = &mut draft.line;
         let extent = self.extent;
         match key {
@@ -229,7 +230,7 @@ impl<'m> Translator<'m> {
         Ok(())
     }
 
-    fn node(&mut self, name: &Parsed<'_>) -> Result<usize, String> {
+    fn node(&mut self, name: &Parsed<'_>) -> Result<usize, LineError> {
         let name = self.values.intern(name);
         let names = self.names;
         if let Some(node) = names.node(name) {
@@ -243,13 +244,16 @@ impl<'m> Translator<'m> {
             self.new_nodes.insert(name.into_owned(), node);
             return Ok(node);
         }
-        let known: Vec<&str> = names.nodes.iter().map(String::as_str).collect();
+        let (name, known) = (name.into_owned(), names.nodes.to_vec());
         let problem = match mapped {
-            Some(mapped) => format!("the model has no node `{mapped}` for `{name}`; it has {}", known.join(", ")),
-            None if self.mapping.takes_new_nodes => format!("the model has no node left for `{name}`"),
-            None => unknown("node", &name, &known),
+            Some(mapped) => LineError::UnknownMappedNode { name, mapped: mapped.clone(), known },
+            None if self.mapping.takes_new_nodes => LineError::NoNodeLeft { name },
+            None => UnknownName { noun: "node", name, known }.into(),
         };
-        Err(names.sizes.iter().fold(problem, |problem, size| format!("{problem}; `-p {size}=N` adds nodes")))
+        Err(names
+            .sizes
+            .iter()
+            .fold(problem, |cause, parameter| LineError::TooFewNodes { cause: Box::new(cause), parameter }))
     }
 }
 
@@ -257,12 +261,8 @@ fn text(value: &Json) -> Cow<'_, str> {
     value.as_str().map_or_else(|| Cow::Owned(value.to_string()), Cow::Borrowed)
 }
 
-pub(in crate::logs) fn word<T: Copy>(noun: &str, name: &str, words: &[(&str, T)]) -> Result<T, String> {
+pub(in crate::logs) fn word<T: Copy>(noun: &'static str, name: &str, words: &[(&str, T)]) -> Result<T, UnknownName> {
     let found = words.iter().find(|(word, _)| is_same(word, name)).map(|(_, meaning)| *meaning);
-    found.ok_or_else(|| unknown(noun, name, &words.iter().map(|(word, _)| *word).collect::<Vec<_>>()))
-}
-
-fn unknown(noun: &str, name: &str, known: &[&str]) -> String {
-    let near = nearest(name, known.iter().copied()).map(|near| format!(" (did you mean `{near}`?)"));
-    format!("unknown {noun} `{name}`{}; known: {}", near.unwrap_or_default(), known.join(", "))
+    let known = || words.iter().map(|(word, _)| (*word).to_owned()).collect();
+    found.ok_or_else(|| UnknownName { noun, name: name.to_owned(), known: known() })
 }

@@ -15,7 +15,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::logs::text::fields::{DEPTH_MAX, too_deep};
+use crate::logs::text::fields::{DEPTH_MAX, TooDeep};
 use crate::logs::text::parsed::Parsed;
 
 /// A place in a value, such as `log.last.term`. Lists have positions from 0, `len` and `last`.
@@ -40,9 +40,9 @@ impl FieldPath {
     ///
     /// # Errors
     /// If the path would have more keys than a value of a log may have levels.
-    pub fn join_within_limit(&self, keys: &str) -> Result<Self, String> {
+    pub fn join_within_limit(&self, keys: &str) -> Result<Self, TooDeep> {
         let depth = self.0.len() + keys.split('.').take(DEPTH_MAX + 1).count();
-        if depth > DEPTH_MAX { Err(too_deep()) } else { Ok(self.join(keys)) }
+        if depth > DEPTH_MAX { Err(TooDeep) } else { Ok(self.join(keys)) }
     }
 
     /// The same place inside the field `key`.

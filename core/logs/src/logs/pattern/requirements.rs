@@ -16,6 +16,7 @@ use super::matching::{Extent, Matcher};
 use super::names::Names;
 use super::path::FieldPath;
 use crate::logs::spelling::is_same;
+use crate::logs::text::fields::TooDeep;
 use crate::logs::text::parsed::{Interner, Parsed, distinct, whole};
 
 /// The most that one number adds to a distance. The numbers of a log can be far larger than a `u32`.
@@ -102,7 +103,7 @@ impl Pattern {
         expected: &Parsed<'_>,
         extent: Extent,
         values: &mut Interner,
-    ) -> Result<(), String> {
+    ) -> Result<(), TooDeep> {
         match expected {
             // Lines repeat the members of objects far more often than whole objects, so each member is stored alone.
             // That would lose the size of a whole map, and that an empty object requires its place to exist.

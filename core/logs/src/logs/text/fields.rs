@@ -64,7 +64,7 @@ pub(in crate::logs) fn unwrapped(text: &str) -> Cow<'_, str> {
 impl<'t> Fields<'t> {
     /// # Errors
     /// If the record is nested too deeply.
-    pub(in crate::logs) fn parse(text: &'t str) -> Result<Self, String> {
+    pub(in crate::logs) fn parse(text: &'t str) -> Result<Self, TooDeep> {
         let mut prefix = Prefix::of(text);
         let message = prefix.message;
         for (start, _) in message.match_indices('{').take(BRACES_MAX) {
@@ -73,7 +73,7 @@ impl<'t> Fields<'t> {
                     prefix.find_time(&message[..start]);
                     return Ok(Self { members, form: if start == 0 { Form::Json } else { Form::Pairs }, prefix });
                 }
-                Err(error) if error.to_string().starts_with("recursion limit") => return Err(too_deep()),
+                Err(error) if error.to_string().starts_with("recursion limit") => return Err(TooDeep),
                 Err(error) if start == 0 => {
                     let problem = format!("invalid JSON: {}", error.to_string().replace(" line 1 column ", " column "));
                     return Ok(Self { members: Vec::new(), form: Form::Broken(problem), prefix });
@@ -101,9 +101,10 @@ impl<'t> Fields<'t> {
     }
 }
 
-pub(in crate::logs) fn too_deep() -> String {
-    format!("a value or a dotted key is nested deeper than the limit of {DEPTH_MAX} levels")
-}
+/// A record is nested so deeply that reading it could overflow the stack.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a value or a dotted key is nested deeper than the limit of {DEPTH_MAX} levels")]
+pub struct TooDeep;
 
 fn is_key(word: &str) -> bool {
     !word.is_empty() && word.chars().all(|letter| letter.is_alphanumeric() || "_-.@".contains(letter))

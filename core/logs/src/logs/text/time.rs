@@ -34,7 +34,7 @@ impl Omission {
 ///
 /// # Errors
 /// What is wrong with the text.
-pub(in crate::logs) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, String> {
+pub(in crate::logs) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, TimeError> {
     let text = text.trim();
     let mut scanner = Scanner(text);
     if let Some(time) = of_number(text, unit_ns).or_else(|| scanner.stamp().filter(|_| scanner.0.is_empty())) {
@@ -42,9 +42,18 @@ pub(in crate::logs) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, Str
     }
     let first_slash = text.find('/').filter(|at| (1..=2).contains(at) && text[at + 1..].starts_with(char::is_numeric));
     Err(match first_slash {
-        Some(_) => format!("the time `{text}` may begin with the day or with the month; write the year first"),
-        None => format!("invalid time `{text}`; expected a number, or a date such as 2024-03-05T10:00:01.5Z"),
+        Some(_) => TimeError::Ambiguous(text.to_owned()),
+        None => TimeError::Invalid(text.to_owned()),
     })
+}
+
+/// Why a text is no time.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(in crate::logs) enum TimeError {
+    #[error("the time `{0}` may begin with the day or with the month; write the year first")]
+    Ambiguous(String),
+    #[error("invalid time `{0}`; expected a number, or a date such as 2024-03-05T10:00:01.5Z")]
+    Invalid(String),
 }
 
 /// The length of the date or time at the start of `text`.
@@ -251,9 +260,9 @@ mod tests {
 
     #[test]
     fn ambiguous_and_invalid_times_are_errors() {
-        assert!(nanoseconds("03/05/2024 10:00:01", 1).unwrap_err().contains("the day or with the month"));
+        assert!(nanoseconds("03/05/2024 10:00:01", 1).unwrap_err().to_string().contains("the day or with the month"));
         for text in ["yesterday", "2024-13-01 10:00:00", "25:00:00", "2024-03-05 10:00:01 CST", "1,500"] {
-            assert!(nanoseconds(text, 1).unwrap_err().contains("invalid time"), "{text}");
+            assert!(nanoseconds(text, 1).unwrap_err().to_string().contains("invalid time"), "{text}");
         }
     }
 
