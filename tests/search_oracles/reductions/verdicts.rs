@@ -26,7 +26,7 @@ pub fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reduc
     };
     let limits = Limits { states, ..Limits::default() };
     let settings = Settings { threads: 1, paths: Paths::All, limits, ..Settings::default() };
-    let searches = Searches::new(*entry, instance).by(method).with(reductions).eager();
+    let searches = Searches::new(*entry, instance).by(method).eager();
     let decidable = searches.decidable(&*system);
     if decidable.is_empty() {
         return;

@@ -34,9 +34,10 @@ pub use quorate_search::engine::Stage;
 
 pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
 pub use self::obstacle::Obstacle;
-pub use self::reduction::{Reduction, ReductionCard, decidable};
+pub use self::reduction::{Reduction, ReductionCard, Start, decidable};
 
-/// Every reduction. Where several decide a property, the report names the first. A long check of safety favours it too.
+/// Every reduction. Its [card](ReductionCard) gives each its role in `auto`, and the order only breaks ties: where several decide
+/// a property, the report names the first, and a long check of safety favours it too.
 pub const REDUCTIONS: [&dyn Reduction; 5] =
     [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled, &symmetric::Symmetric, &resend::Resend];
 
@@ -44,5 +45,16 @@ impl dyn Reduction {
     /// The reduction with this name. `None` for a search that is no reduction.
     pub fn named(method: Method) -> Option<&'static Self> {
         REDUCTIONS.into_iter().find(|reduction| reduction.card().method == method)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_reduction_is_the_cheapest_and_starts_at_once() {
+        let cheapest = REDUCTIONS.iter().map(|reduction| reduction.card()).filter(|card| card.is_cheapest);
+        assert_eq!(Vec::from_iter(cheapest.map(|card| card.start)), [Start::AtOnce]);
     }
 }

@@ -53,6 +53,22 @@ pub struct ReductionCard {
     pub consumes_no_ops: bool,
     /// The properties that the reduction [accepts](Reduction::accepts), in words.
     pub scope: &'static str,
+    /// When `auto` starts it.
+    pub start: Start,
+    /// Whether it is the cheapest reduction where it suits a model, and gives up early elsewhere. `auto` then favours it. At
+    /// most one reduction may say so.
+    pub is_cheapest: bool,
+}
+
+/// When `auto` starts a reduction beside the full search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Start {
+    /// As soon as the full search shares its time.
+    AtOnce,
+    /// Once no other reduction may decide the check.
+    AsLastResort,
+    /// Once the copies of a message pile up in the full search. It then has a share of its own.
+    WhenCopiesPileUp,
 }
 
 /// The properties of a system that a reduction can decide. A reduction is sound only for these, so ask this before it

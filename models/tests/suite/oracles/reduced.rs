@@ -25,7 +25,7 @@ fn compare(check: &CheckRequest, names: &[String], states_max: u64) -> Vec<(Verd
     let stop_when = StopWhen::AllFound(PropertySet::of(names.len(), |_| true));
     let paths = if names.len() == 1 { Paths::All } else { Paths::None };
     let settings = Settings { threads: 1, limits, stop_when, paths, fairness: check.fairness, ..Settings::default() };
-    let searches = Searches::new(entry, &check.instance).by(Method::Reduced).with(check.reductions);
+    let searches = Searches::new(entry, &check.instance).by(Method::Reduced);
     let Ok(searched) = explore_by(searches, &*system, &settings, &Silent) else {
         return Vec::new();
     };

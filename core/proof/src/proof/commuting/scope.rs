@@ -22,7 +22,7 @@ use quorate_system::system::{
 };
 
 use crate::proof::delays::Delay;
-use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
+use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard, Start};
 
 /// The commuting search, as a [`Reduction`].
 pub(in crate::proof) struct Commuting;
@@ -33,6 +33,8 @@ impl Reduction for Commuting {
             method: Method::Commuting,
             consumes_no_ops: true,
             scope: "properties that cannot read the messages in flight, and liveness only with weak fairness, a bound on duplicates, and pauses and partitions that end",
+            start: Start::AtOnce,
+            is_cheapest: false,
         }
     }
 

@@ -14,7 +14,7 @@ use quorate_system::system::{Explain, FairnessOverride, Feature, PropertySet};
 
 use super::prover::{prove, star_without_initial_conflict};
 use crate::proof::delays::Delay;
-use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
+use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard, Start};
 
 /// The decoupled search, as one of the reductions.
 pub(in crate::proof) struct Decoupled;
@@ -25,6 +25,8 @@ impl Reduction for Decoupled {
             method: Method::Decoupled,
             consumes_no_ops: true,
             scope: "properties that cannot read the messages in flight, and liveness only with partitions that end",
+            start: Start::AtOnce,
+            is_cheapest: false,
         }
     }
 

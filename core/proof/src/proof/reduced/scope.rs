@@ -16,7 +16,7 @@ use quorate_system::system::{Explain, FairnessOverride, Feature, PropertySet};
 use super::ends;
 use super::guards::Guard;
 use super::prover::{PoolStart, Tuning, prove_with};
-use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, WorkLimit, decidable};
+use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, Start, WorkLimit, decidable};
 
 /// The reduced search, as one of the reductions.
 pub struct Reduced;
@@ -27,6 +27,8 @@ impl Reduction for Reduced {
             method: Method::Reduced,
             consumes_no_ops: false,
             scope: "properties that cannot read the messages in flight, and deadlocks and weakly fair liveness only with simple faults and without assumptions",
+            start: Start::AtOnce,
+            is_cheapest: true,
         }
     }
 

@@ -8,7 +8,7 @@ use quorate_system::system::{Explain, FairnessOverride, Feature, PropertySet};
 
 use super::guards::Guard;
 use super::prover::{prove, prove_by_graphs, prove_with_each_precision};
-use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, Supervisor, decidable};
+use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, Start, Supervisor, decidable};
 
 /// The resend search, as one of the reductions.
 pub struct Resend;
@@ -19,6 +19,8 @@ impl Reduction for Resend {
             method: Method::Resend,
             consumes_no_ops: true,
             scope: "properties that cannot read the messages in flight",
+            start: Start::WhenCopiesPileUp,
+            is_cheapest: false,
         }
     }
 

@@ -10,7 +10,7 @@ use quorate_system::system::{Explain, Fairness, FairnessOverride, Feature, Prope
 use super::guesses::Guesses;
 use super::prover::prove;
 use crate::proof::stalls::HiddenStalls;
-use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
+use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard, Start};
 
 /// The symmetric search, as one of the reductions.
 pub(in crate::proof) struct Symmetric;
@@ -21,6 +21,8 @@ impl Reduction for Symmetric {
             method: Method::Symmetric,
             consumes_no_ops: false,
             scope: "properties that assume no fairness, and weakly fair ones where calls are abandoned",
+            start: Start::AsLastResort,
+            is_cheapest: false,
         }
     }
 
