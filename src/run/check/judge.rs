@@ -20,7 +20,7 @@ pub(super) fn judge(
     audit_problems: &[String],
 ) -> Vec<Failure> {
     let CheckOutcome { properties, expected, decisions, .. } = outcome;
-    debug_assert_eq!(runs.len(), properties.len());
+    assert_eq!(runs.len(), properties.len());
 
     let mut failures = failures_of(properties, expected, check.lock, decisions);
     // A proof where the check expects none, because of its reductions, is more than it has asked for.

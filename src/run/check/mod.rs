@@ -13,10 +13,9 @@
 //! | `accept_former_lock` | accepts the lock of an earlier version | there is no lock |
 //! | `analyse` | confirms caveats, and analyses failures | where each run goes wrong |
 //!
-//! These steps are repeated if the model needs a shorter tick, and by `crowding` with the reductions first. Then the
+//! `search::repeat` takes these steps again if the model needs a shorter tick, or a reduction more memory. Then the
 //! `passes` that the run has chosen add their warnings and their advice.
 
-mod crowding;
 mod judge;
 #[cfg(feature = "explorer")]
 pub(crate) mod page;

@@ -9,7 +9,6 @@ use quorate_core::engine::{Decisions, Statistics, StopReason};
 use quorate_core::running::unless_refused;
 use quorate_core::system::{Breakdown, PropertyCard};
 
-use super::crowding::with_room_for_reductions;
 use super::judge::judge;
 use super::passes::Passes;
 use super::survey::survey;
@@ -19,7 +18,7 @@ use crate::run::explain::editions::accept_former_lock;
 use crate::run::explain::restrictions::undecidable;
 use crate::run::explain::shortening::{simplify, unexpected};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure};
-use crate::run::search::{ReplayedRun, Search, build, explore, replay, with_needed_tick};
+use crate::run::search::{Asker, ReplayedRun, Search, build, explore, repeated, replay};
 use crate::spec::CheckRequest;
 
 /// A check that continues may find many violations. So many are analysed, unless the user has selected the properties.
@@ -49,33 +48,22 @@ impl<'a> Check<'a> {
             return undecided;
         }
 
-        let mut checked = self.conclude(search);
+        let mut checked = match repeated(search, Asker::User, &|search| Ok((self.attempt(search)?, ()))) {
+            (check, Ok((outcome, ()))) => CheckResult::searched(check, outcome),
+            (check, Err(conclusion)) => CheckResult { check, conclusion },
+        };
         self.passes.run_after_steps(search, self.named, &mut checked);
         checked
     }
 
-    /// Takes the steps, and again with a shorter tick if the model needs one. The result has verdicts, or says why there
-    /// are none.
-    fn conclude(&self, search: &Search<'_>) -> CheckResult {
-        let check = search.check.clone();
+    /// Takes the steps unless the run is interrupted, and catches a refusal that they raise.
+    fn attempt(&self, search: &Search<'_>) -> Result<CheckOutcome, CheckConclusion> {
         if search.progress.interrupted() {
-            return CheckResult { check, conclusion: CheckConclusion::Skipped };
+            return Err(CheckConclusion::Skipped);
         }
 
-        let ended = unless_refused(|| with_room_for_reductions(search, &|search| self.take_steps(search)));
-        let ended = ended.unwrap_or_else(|refusal| Err(CheckConclusion::of_breakdown(Breakdown::Refusal(refusal))));
-        let conclusion = match ended {
-            Ok(outcome) => return CheckResult::searched(check, outcome),
-            Err(without_verdicts) => without_verdicts,
-        };
-
-        // The tick becomes shorter each time, so the recursion ends.
-        match with_needed_tick(search, &conclusion) {
-            Some((finer, checkpoints)) => {
-                self.conclude(&Search { check: &finer, checkpoints, started: Instant::now(), ..search.clone() })
-            }
-            None => CheckResult { check, conclusion },
-        }
+        let ended = unless_refused(|| self.take_steps(search));
+        ended.unwrap_or_else(|refusal| Err(CheckConclusion::of_breakdown(Breakdown::Refusal(refusal))))
     }
 
     /// Takes each step once.

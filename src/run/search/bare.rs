@@ -3,16 +3,14 @@
 //! Its outcome has verdicts and traces, and the caveats that limit its proofs: that a bound was reached, say, or that a
 //! property had nothing to judge. It has no failures, because nothing is expected of it.
 
-use std::time::Instant;
-
 use quorate_core::settle::{Answer, Environments};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
 
 use super::build::{Built, build};
 use super::explore::explore;
+use super::repeat::{Asker, Attempted, repeated};
 use super::replay::{ReplayedRun, replay};
 use super::setup::Search;
-use super::tick::with_needed_tick;
 use super::vacuity;
 use crate::run::result::{CheckConclusion, CheckOutcome};
 
@@ -26,22 +24,10 @@ pub(in crate::run) fn bare(
     search: &Search<'_>,
     is_unbreakable: &dyn Fn(&str) -> bool,
 ) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
-    let ended = with_present_tick(search, is_unbreakable);
-
-    // The tick becomes shorter each time, so the recursion ends.
-    if let Err(conclusion) = &ended
-        && let Some((finer, checkpoints)) = with_needed_tick(search, conclusion)
-    {
-        #[expect(clippy::disallowed_methods, reason = "it is the same search")]
-        return bare(&Search { check: &finer, checkpoints, started: Instant::now(), ..search.clone() }, is_unbreakable);
-    }
-    ended
+    repeated(search, Asker::Trial, &|search| take_steps(search, is_unbreakable)).1
 }
 
-fn with_present_tick(
-    search: &Search<'_>,
-    is_unbreakable: &dyn Fn(&str) -> bool,
-) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
+fn take_steps(search: &Search<'_>, is_unbreakable: &dyn Fn(&str) -> bool) -> Attempted<Vec<ReplayedRun>> {
     let built = build(search)?;
     #[expect(clippy::disallowed_methods, reason = "it is a step of this search")]
     let answer = explore(search, &built)?;

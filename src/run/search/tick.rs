@@ -14,7 +14,7 @@ use crate::spec::CheckRequest;
 
 /// Returns the same check with a shorter tick and the time that is left, and its checkpoints. Returns `None` unless the
 /// check has ended at a refusal that needs such a tick.
-pub(in crate::run) fn with_needed_tick(
+pub(super) fn with_needed_tick(
     search: &Search<'_>,
     ended: &CheckConclusion,
 ) -> Option<(CheckRequest, Option<Checkpoints>)> {
