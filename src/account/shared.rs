@@ -104,7 +104,7 @@ fn can_fail(checked: &CheckResult, property: &str, assertion: Option<&Lines>) ->
 
 /// Each caveat of the run once, with the checks that share it. The most severe come first. `standing` is indexed by check.
 pub(super) fn distinct<'a>(checks: &'a [CheckResult], standing: &[Vec<ReportedCaveat>]) -> Vec<Shared<'a>> {
-    debug_assert_eq!(checks.len(), standing.len());
+    assert_eq!(checks.len(), standing.len());
 
     let mut all: Vec<Shared<'_>> = Vec::new();
     for (CheckResult { check, .. }, caveats) in checks.iter().zip(standing) {

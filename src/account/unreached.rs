@@ -38,7 +38,7 @@ struct UnreachedCode {
 /// Replaces the `never-ran` caveats by one for each protocol and file, at the front of each check that had some.
 /// `caveats` is indexed by check.
 pub(super) fn merge(checks: &[CheckResult], caveats: &mut [Vec<ReportedCaveat>]) {
-    debug_assert_eq!(checks.len(), caveats.len());
+    assert_eq!(checks.len(), caveats.len());
     let by_file = take_unreached(checks, caveats);
 
     // Each warning goes to the front, so the reverse order leaves them sorted by file.

@@ -65,7 +65,7 @@ impl fmt::Display for SpeedNote {
                     "cargo has not optimised the searches, which makes them several times as slow\n  \
                      run with `--release`, and put these lines under `[profile.release.package]` in Cargo.toml:"
                 )?;
-                let settings = "opt-level = 2, overflow-checks = false, codegen-units = 1";
+                let settings = "opt-level = 2, codegen-units = 1, overflow-checks = false, debug-assertions = false";
                 crates.iter().try_for_each(|name| write!(out, "\n    {name} = {{ {settings} }}"))
             }
         }

@@ -28,7 +28,7 @@ pub(in crate::run) fn analyse(
     declared: Vec<Caveat>,
     analysed_max: usize,
 ) {
-    debug_assert_eq!(runs.len(), outcome.properties.len());
+    assert_eq!(runs.len(), outcome.properties.len());
 
     confirm_raised(outcome, search);
     for (property_ix, run) in runs.iter().enumerate() {
