@@ -32,8 +32,6 @@ MODELS = ["counters", "replication", "leases", "in-sync"]
 BASE = "`spawn_bfs`"
 WITH_MIMALLOC = "`spawn_bfs` with mimalloc"
 
-# Quorate starts a design with these.
-TUNING = {"MIMALLOC_ALLOW_THP": "1", "GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX512VL"}
 MIMALLOC = "#[global_allocator]\nstatic ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;\n"
 
 MANIFEST = f"""\
@@ -126,8 +124,7 @@ class File:
 
 def search(binary: str, side: str, model: str, threads: int) -> tuple[int, Cost]:
     """Runs a build of `library.rs`. Returns the number of states, and the cost."""
-    variables = TUNING if binary == "with-mimalloc" else {}
-    cost = measured([str(BUILDS / "release" / binary), side, model, str(threads)], variables)
+    cost = measured([str(BUILDS / "release" / binary), side, model, str(threads)], {})
     state_count, peak_kib = map(int, cost.output.split())
     return state_count, replace(cost, peak_kib=peak_kib)
 

@@ -16,9 +16,6 @@ pub(super) const SOURCE: &str = "pub use ::quorate::*;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 ";
 
-/// The lookups of a design are spread over all its memory, and huge pages make them faster. The binary does without.
-pub(super) const VARIABLE: (&str, &str) = ("MIMALLOC_ALLOW_THP", "1");
-
 /// Whether these sources have a design, and no allocator of their own.
 pub(super) fn is_wanted(sources: &[PathBuf]) -> bool {
     let outlines = Vec::from_iter(sources.iter().filter_map(|file| outline_if_relevant(file)));

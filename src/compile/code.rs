@@ -10,7 +10,7 @@ use super::error::{BuildError, NeedsCargo};
 use super::package::{MANIFEST, Package, WITHOUT_ORIGINAL};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
-use super::{cargo, machine};
+use super::cargo;
 use crate::text::file_kind::is_rust;
 use crate::text::visible::visible;
 
@@ -114,9 +114,8 @@ impl Code {
             Self::File(file) => Recipe::of_file(file)?,
         };
 
-        // Builds that may be in use at once need separate places in the cache: those for different processors, and a fork
-        // with and without its original.
-        let mut key = format!("{key} {:?}", machine::options());
+        // A fork with and without its original may be in use at once, so each has its own place in the cache.
+        let mut key = key.to_owned();
         if matches!(self, Self::Crate(package) if package.has_optional_original()) {
             if needs_original {
                 key += " with its original";

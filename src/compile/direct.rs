@@ -7,13 +7,13 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
+use super::allocator;
 use super::cache::{BuildFolder, MODELS, digest, time_of_command};
 use super::engine::{Engine, assignment};
 use super::error::BuildError;
 use super::inputs::{Before, Inputs};
 use super::recipe::{Priority, Recipe};
 use super::tools::Tools;
-use super::{allocator, linker, machine};
 use crate::text::style::{FAINT, paint};
 use crate::text::visible::visible;
 
@@ -34,7 +34,7 @@ pub(crate) struct Built {
     pub(crate) sources: Vec<PathBuf>,
     /// Whether it has quorate's feature `cli`.
     pub(crate) has_cli: bool,
-    /// What its allocator, its machine and cargo's configuration add to the environment in which it runs.
+    /// What cargo's configuration adds to the environment in which it runs.
     pub(crate) variables: BTreeMap<String, String>,
 }
 
@@ -83,15 +83,7 @@ pub(super) fn build(sources: &Sources<'_>, key: &str, tools: &mut Tools<'_>) -> 
         }
     };
 
-    let (name, value) = allocator::VARIABLE;
-    let mut variables = BTreeMap::from([(name.to_owned(), value.to_owned())]);
-
-    // The user's own value may have other settings, so it stays.
-    let (name, value) = machine::VARIABLE;
-    if recipe.priority == Priority::FastSearch && tools.variable(name).is_none() {
-        variables.insert(name.to_owned(), value.to_owned());
-    }
-    Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables })
+    Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables: BTreeMap::new() })
 }
 
 /// Compiles the crate's library, if it has one, and then `program`. Returns what the compiler has read. `earlier` is
@@ -114,14 +106,8 @@ fn compile(
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
     let _ = writeln!(tools.log, "{}", paint(FAINT, format!("compiling {}", visible(&recipe.title))));
 
-    let mut for_inlining = Vec::new();
     if engine.has(allocator::LIBRARY) && allocator::is_wanted(likely) {
-        if recipe.priority == Priority::FastSearch {
-            let mut probe = tools.rustc(folder);
-            probe.args(&recipe.options).args(flags_of_user(tools));
-            for_inlining = linker::options_for_inlining(probe, &out);
-        }
-        add_allocator(&mut engine, &for_inlining, folder, cache, tools)?;
+        add_allocator(&mut engine, folder, cache, tools)?;
     }
 
     let mut calls = Vec::new();
@@ -133,7 +119,7 @@ fn compile(
         calls.push(for_library);
         for_main.arg("--extern").arg(assignment(name, &out.join(format!("lib{name}.rlib"))));
     }
-    for_main.args(for_inlining).env("CARGO_BIN_NAME", &recipe.title).arg("--").arg(&recipe.main);
+    for_main.env("CARGO_BIN_NAME", &recipe.title).arg("--").arg(&recipe.main);
     calls.push(for_main);
 
     let mut inputs = Inputs::default();
@@ -152,7 +138,6 @@ fn compile(
 /// Compiles the crate that declares the [allocator], and puts it in the place of the engine's `quorate`.
 fn add_allocator(
     engine: &mut Engine,
-    options: &[String],
     folder: &Path,
     cache: &BuildFolder,
     tools: &mut Tools<'_>,
@@ -162,12 +147,7 @@ fn add_allocator(
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
 
     let mut rustc = tools.rustc(folder);
-    rustc.args(OPTIONS).args(options).args([
-        "--crate-name=quorate",
-        "--crate-type=lib",
-        "--edition=2024",
-        "-Copt-level=3",
-    ]);
+    rustc.args(OPTIONS).args(["--crate-name=quorate", "--crate-type=lib", "--edition=2024", "-Copt-level=3"]);
     // Both crates have one name, so their symbols need another difference.
     rustc.arg("-Cmetadata=allocator").arg("--out-dir").arg(&out).arg(cache.path.join("allocator.rs"));
     engine.offer(&["quorate", allocator::LIBRARY], &mut rustc);
@@ -187,11 +167,7 @@ fn call(recipe: &Recipe, engine: &Engine, folder: &Path, out: &Path, tools: &Too
     }
     engine.offer(&recipe.dependencies, &mut rustc);
 
-    rustc.args(flags_of_user(tools));
+    rustc.args(tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace());
     rustc.envs(&recipe.variables).env("CARGO_MANIFEST_DIR", folder);
     rustc
-}
-
-fn flags_of_user<'t>(tools: &'t Tools<'_>) -> impl Iterator<Item = &'t str> {
-    tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace()
 }

@@ -25,7 +25,7 @@
 //! | `manifest`, `profile`, `config` | rule 1, for the manifest, its profile and lints, and cargo's configuration |
 //! | `engine` | rule 2 |
 //! | `direct`, `inputs` | the calls of the compiler; rule 3 |
-//! | `allocator`, `linker`, `machine` | the allocator of a design; inlining it; the options for this system and processor |
+//! | `allocator` | the allocator of a design |
 //! | `cargo` | builds through cargo; rule 3 for those |
 //! | `tools`, `cache`, `error` | running the compiler and cargo; the folders of builds; what can go wrong |
 
@@ -38,8 +38,6 @@ mod direct;
 mod engine;
 mod error;
 mod inputs;
-mod linker;
-mod machine;
 mod manifest;
 mod outline;
 mod package;

@@ -3,7 +3,6 @@
 use toml_edit::Item;
 
 use super::error::NeedsCargo;
-use super::machine;
 use super::package::Package;
 use crate::project::profile::{Variables, variable};
 
@@ -15,12 +14,6 @@ pub(super) const CHECKS: [&str; 2] = ["overflow-checks", "debug-assertions"];
 /// The keys that change only the speed or the size of the program, or apply to its dependencies. Any value is right.
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
-
-/// LLVM's options for the file of a design.
-///
-/// The threshold for inlining is three times the usual one, so that cloning and dropping a collection is inlined too. Most
-/// collections in a state are short, so their loops are not worth unrolling.
-pub(super) const LLVM_OPTIONS_OF_DESIGN: [&str; 2] = ["-inline-threshold=825", "-unroll-runtime=false"];
 
 /// The compiler's options for the file of a design. It has one unit, because nothing is inlined from one into another.
 ///
@@ -45,8 +38,7 @@ pub(super) fn is_known(key: &str) -> bool {
 /// every step of the search.
 pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
     let own = if has_design {
-        let for_llvm = LLVM_OPTIONS_OF_DESIGN.map(|option| format!("-Cllvm-args={option}"));
-        Vec::from_iter(OF_DESIGN.into_iter().chain(machine::options()).map(str::to_owned).chain(for_llvm))
+        OF_DESIGN.map(str::to_owned).to_vec()
     } else {
         ["-Copt-level=1".to_owned()].into_iter().chain(options_of_checks()).collect()
     };

@@ -23,7 +23,7 @@ const MAIN_FOR: &str = "QUORATE_MAIN_FOR";
 pub(super) enum Priority {
     /// It reuses parts of the last build, which makes the compiler inline less.
     QuickBuild,
-    /// It optimises everything together, with the help of the [linker](super::linker).
+    /// It optimises everything together.
     FastSearch,
 }
 

@@ -137,16 +137,6 @@ fn main() -> std::process::ExitCode {
 "#;
 
 #[test]
-fn a_design_gets_a_tunable_of_glibc_unless_the_user_has_one() {
-    let home = Home::new();
-    let shown = r#"eprintln!("tunables: {}.", std::env::var("GLIBC_TUNABLES").unwrap()); let design ="#;
-    home.write("bush.rs", &BUSH.replace("let design =", shown));
-
-    home.run("unset GLIBC_TUNABLES; quorate check bush.rs", 0, "tunables: glibc.cpu.hwcaps=-AVX512VL.");
-    home.run("GLIBC_TUNABLES=glibc.malloc.check=0 quorate check bush.rs", 0, "tunables: glibc.malloc.check=0.");
-}
-
-#[test]
 #[cfg(target_os = "linux")]
 fn successors_that_fill_the_memory_are_a_limit_and_a_step_that_does_so_is_an_error() {
     let home = Home::new();

@@ -151,7 +151,7 @@ impl Handover {
         let notes = scratch()?;
         let supervisor = Supervisor { process_id: std::process::id(), folder: notes.path().to_owned() };
         let launch = Launch { supervisor: Some(supervisor), ..self.launch.clone() };
-        let mut child = spawn(&mut self.command(session, &launch)?).map_err(|error| self.cannot_start(error))?;
+        let mut child = self.command(session, &launch)?.spawn().map_err(|error| self.cannot_start(error))?;
         let status = ending::wait(&mut child, session)?;
 
         match ending::failure(&self.model, (self.file.clone(), 1), status, notes.path()) {
@@ -181,23 +181,6 @@ impl Handover {
     fn cannot_start(&self, error: io::Error) -> Error {
         Error::File { verb: "start", path: self.launch.program.clone(), error }
     }
-}
-
-/// The allocator of this command forbids huge pages, and a child would inherit that. The search of a design needs them.
-#[cfg(target_os = "linux")]
-fn spawn(command: &mut Command) -> io::Result<std::process::Child> {
-    use rustix::thread::{disable_transparent_huge_pages, transparent_huge_pages_are_disabled};
-
-    let were_disabled = transparent_huge_pages_are_disabled() == Ok(true);
-    let _ = disable_transparent_huge_pages(false);
-    let child = command.spawn();
-    let _ = disable_transparent_huge_pages(were_disabled);
-    child
-}
-
-#[cfg(not(target_os = "linux"))]
-fn spawn(command: &mut Command) -> io::Result<std::process::Child> {
-    command.spawn()
 }
 
 /// A temporary folder for what a program leaves to this command.
