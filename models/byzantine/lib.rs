@@ -4,7 +4,6 @@
 pub mod byzantine;
 
 /// The protocols of this family, one in each line.
-#[cfg(not(test))]
 #[rustfmt::skip]
 pub static PROTOCOLS: &[&dyn quorate::cluster::Entry] = &[
     quorate::cluster::entry::<byzantine::Bracha>(),

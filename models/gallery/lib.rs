@@ -10,7 +10,6 @@ use quorate_locks::locks;
 use quorate_stores as stores;
 
 /// The protocols of this family, one in each line.
-#[cfg(not(test))]
 #[rustfmt::skip]
 pub static PROTOCOLS: &[&dyn quorate::cluster::Entry] = &[
     quorate::cluster::entry::<gallery::FailoverOnSuspicion>(),

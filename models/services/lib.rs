@@ -1,5 +1,7 @@
 //! The family [`services`] as a crate. The root of `quorate-models` describes the form of such a crate.
 
+#![cfg_attr(test, allow(unused_imports, reason = "only the list of protocols uses some of them"))]
+
 #[path = "mod.rs"]
 pub mod services;
 

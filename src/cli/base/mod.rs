@@ -102,7 +102,7 @@ impl Bases {
         let start = |file: &Path| Program::new(file, session.runner().interrupt()).map(Rc::new);
         match first {
             (word, Named::Program(file)) => {
-                bases.programs.push(start(file).map_err(|error| invalid(word, error.to_string()))?)
+                bases.programs.push(start(file).map_err(|error| invalid(word, error.to_string()))?);
             }
             (word, Named::Model(_)) if entries.iter().filter(|entry| entry.file().is_some()).count() != 1 => {
                 return Err(invalid(

@@ -66,6 +66,7 @@ impl Values {
     }
 
     /// Number of distinct values.
+    #[expect(clippy::len_without_is_empty, reason = "no caller asks that")]
     pub fn len(&self) -> usize {
         self.index.len()
     }

@@ -89,7 +89,7 @@ impl Shelf {
         match reading(|| message::encode_blocks(&blocks)) {
             Ok(data) => message::send_on(link, LEADER, Channel::Parcels, &Answer::Blocks, &data),
             Err(lost) => {
-                message::send_on(link, LEADER, Channel::Parcels, &Answer::Unreadable { reason: lost.to_string() }, &[])
+                message::send_on(link, LEADER, Channel::Parcels, &Answer::Unreadable { reason: lost.to_string() }, &[]);
             }
         }
     }
