@@ -38,6 +38,7 @@ pub enum Region {
 }
 
 impl Region {
+    #[inline]
     pub fn current() -> Self {
         CURRENT.get()
     }

@@ -22,6 +22,7 @@ impl WalkRng {
         Self(generator)
     }
 
+    #[inline]
     pub fn word(&mut self) -> u64 {
         self.0.next_u64()
     }
@@ -31,6 +32,7 @@ impl WalkRng {
     ///
     /// # Panics
     /// If `count` is 0.
+    #[inline]
     pub fn below(&mut self, count: usize) -> usize {
         let count = count as u64;
         assert!(count > 0, "there is something to choose from");

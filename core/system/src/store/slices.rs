@@ -39,6 +39,7 @@ impl Slices {
     ///
     /// # Panics
     /// If the slice has 2^27 - 1 numbers or more, or all slices have about 2^33.
+    #[inline]
     pub fn set(&self, span: &Span, slice: &[AtomicU32]) -> &[AtomicU32] {
         let length = (slice.len() as u64 + 1).checked_mul(1 << LENGTH_SHIFT).expect("fewer than 2^27 - 1 numbers");
         loop {

@@ -61,6 +61,7 @@ impl Values {
     ///
     /// # Panics
     /// If this table never gave out `number`.
+    #[inline]
     pub fn get(&self, number: u32) -> &dyn AnyValue {
         &**self.values.get(number as usize).expect("numbers come from this table")
     }

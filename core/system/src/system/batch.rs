@@ -124,6 +124,7 @@ impl Batch {
     }
 
     /// Adds transitions that were computed for one state alone, and the counts of its steps that were ruled out.
+    #[inline]
     pub fn add(&mut self, state_ix: u8, successors: &Successors) {
         for (successor, kind) in successors.iter().zip(successors.kinds()) {
             // A successor always changes its state.

@@ -114,6 +114,7 @@ impl Successor<'_> {
     }
 
     /// The state that this step leads to from `state`.
+    #[inline]
     pub fn after(&self, state: &[Word]) -> Box<[Word]> {
         let mut next = Box::from(state);
         self.apply(&mut next);
@@ -274,6 +275,7 @@ impl Successors {
 
     /// Discards the pending edits because they leave the explored state space. The step is still enabled, so the state
     /// is not terminal.
+    #[inline]
     pub fn rule_out(&mut self, kind: StepKind) {
         self.assume_away(kind);
         self.cut_kinds |= 1 << kind.basic() as u32;
