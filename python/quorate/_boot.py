@@ -8,6 +8,11 @@ import sys
 # `-c` adds the working directory, where a file could take the place of a standard module.
 sys.path[:] = [folder for folder in sys.path if folder]
 
+import gc  # noqa: E402
+
+# The objects after which Python looks for cycles. With its default, the collector runs within most imports and calls.
+gc.set_threshold(20000)
+
 import json  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402

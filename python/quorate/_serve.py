@@ -55,8 +55,6 @@ TICK_SECONDS = 0.25
 CALL_TICKS, LOAD_TICKS = 8, 60
 LINES_MAX = 50_000
 """An endless loop is reported at this line of its execution, which is the same in every run."""
-GARBAGE_MAX = 20_000
-"""The objects after which Python looks for cycles. With its default, the collector runs within most calls."""
 
 _to_json = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
 _from_json = json.JSONDecoder().raw_decode
@@ -243,7 +241,6 @@ class _Server:
             raise context.mistake
         # The code and the syntax trees stay to the end, and each collection would visit them again.
         gc.freeze()
-        gc.set_threshold(GARBAGE_MAX)
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         traits |= {"sources": True, "explains": True, "shows": True, "falsifies": True}
         traits["diagrams"] = True
