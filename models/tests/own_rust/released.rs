@@ -68,3 +68,20 @@ fn the_runs_and_the_checkpoint_of_a_design_open() {
     home.run("quorate check jugs.rs --search full --resume saved --max-depth 1", 3, "3 distinct states");
     home.run("quorate check jugs.rs --search full --resume saved", 1, "never-four is violated after 6 steps");
 }
+
+mod nightly {
+    use super::*;
+
+    /// Its manifest optimises only `quorate-core`, which no longer has the searches.
+    #[test]
+    #[ignore = "cargo compiles the engine"]
+    fn cargo_builds_a_crate_of_0_10_whose_run_prints_the_lines_of_the_changelog() {
+        let home = home_with_crate("0.10/my-design");
+        let printed = home.run(&format!("cd mine && '{}' run --release -- check", env!("CARGO")), 0, "as expected");
+
+        let lines = Vec::from_iter(printed.lines().map(str::trim).filter(|line| line.contains("opt-level = 2")));
+        assert_eq!(lines.len(), quorate_core::SEARCH_OPT_LEVELS.len(), "{printed}");
+        let changelog = std::fs::read_to_string(root().join("CHANGELOG.md")).unwrap();
+        assert_eq!(lines.iter().find(|line| !changelog.contains(**line)), None);
+    }
+}

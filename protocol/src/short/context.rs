@@ -184,7 +184,7 @@ impl<'a, P: Roles> Context<'a, P> {
         self.effects.set_timer(timer, Duration::from_millis(earliest)..Duration::from_millis(latest));
     }
 
-    /// Sets the timer that ends a [session](crate::cluster#sessions) of `client`. The range ends at the session's timeout.
+    /// Sets the timer that ends a [session](quorate_cluster::cluster#sessions) of `client`. The range ends at the session's timeout.
     #[doc(hidden)]
     pub fn set_session_timer(&mut self, timer: P::Timer, after_ms: RangeInclusive<u64>, client: Id) {
         self.set_timer_ms(timer, after_ms);
