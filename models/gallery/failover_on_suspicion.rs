@@ -15,8 +15,8 @@
 //! A suspected node may still be up, and then continues as well. Two nodes that suspect it at the same time both take
 //! over. The scheme also leaves open whether a write is answered before or after it is copied: if before, it is lost
 //! with the main node. And no protocol keeps the data of all nodes equal at all times, because a message takes time. In
-//! `primary-backup` one monitor decides, epochs fence off a deposed primary, and
-//! the promise to clients is that no answer is revoked.
+//! `primary-backup` one monitor decides, epochs fence off a deposed primary, and the promise to clients is that no
+//! answer is revoked.
 //!
 //! # The flawed scheme
 //!

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::cargo;
 use super::config::Configuration;
 use super::direct::{self, Built, Sources};
 use super::error::{BuildError, NeedsCargo};
 use super::package::{MANIFEST, Package, WITHOUT_ORIGINAL};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
-use super::cargo;
 use crate::text::file_kind::is_rust;
 use crate::text::visible::visible;
 

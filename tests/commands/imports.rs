@@ -266,8 +266,8 @@ fn definition(files: &Files, module: &[String], path: &[String]) -> Option<Segme
         if !files.contains_key(&place) {
             place.pop();
             let reexport = files[&place].bindings.iter().find(|binding| binding.is_reexport && binding.name == *name);
-            let onward = reexport.map(|binding| [&binding.path, &rest[ix + 1..]].concat());
-            return onward.and_then(|path| definition(files, &place, &path)).or(Some(place));
+            let Some(reexport) = reexport else { return Some(place) };
+            return definition(files, &place, &[&reexport.path, &rest[ix + 1..]].concat());
         }
     }
     Some(place)

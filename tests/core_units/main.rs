@@ -64,6 +64,8 @@ pub mod debug_text;
 pub mod dynamic;
 #[path = "../../core/cluster/src/error.rs"]
 mod error;
+#[path = "../../core/cluster/src/label_macro.rs"]
+mod label_macro;
 #[path = "../../core/cluster/src/machine/mod.rs"]
 pub mod machine;
 #[path = "../../core/cluster/src/model/mod.rs"]

@@ -41,7 +41,8 @@ fn the_page_has_every_step_of_the_check() {
 
 #[test]
 fn the_page_has_the_report_of_the_check() {
-    let blocks = Vec::from_iter(PAGE.split("```text\n").skip(1).map(|block| block.split("```").next().unwrap()));
+    let (_, example) = PAGE.split_once("## One check").unwrap();
+    let blocks = Vec::from_iter(example.split("```text\n").skip(1).map(|block| block.split("```").next().unwrap()));
     let printed = run(CATALOGUE[0], blocks[0].trim().strip_prefix("counter ").unwrap());
     for part in blocks[1].split("…\n") {
         assert!(printed.contains(part), "{part}\n{printed}");

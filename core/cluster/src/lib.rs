@@ -13,6 +13,7 @@ pub mod cluster;
 pub mod debug_text;
 pub mod dynamic;
 mod error;
+mod label_macro;
 #[warn(missing_docs)]
 pub mod machine;
 #[warn(missing_docs)]

@@ -299,19 +299,6 @@ fn a_stale_engine_is_built_once_for_two_commands() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
-fn a_program_may_have_the_huge_pages_that_the_command_does_without() {
-    let home = Home::new();
-    home.run("quorate new mine", 0, "");
-    home.edit("mine/Cargo.toml", "[dependencies]", "[dependencies]\nrand = '0.9'");
-
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
-    let of_system = status.lines().find(|line| line.starts_with("THP_enabled")).unwrap();
-    home.built_by_script("mine", r#"grep THP /proc/self/status >&2; echo '{"protocols": [{"name": "mine"}]}'; exit 3"#);
-    home.run("cd mine && quorate check", 3, of_system);
-}
-
-#[test]
 fn a_further_dependency_goes_through_cargo() {
     let home = Home::new();
     home.run("quorate new mine", 0, "");

@@ -16,7 +16,7 @@ const INSTALLED: [&str; 3] = ["target", "node_modules", "packages"];
 
 /// The files that name a page of another project, each with that page.
 const CITATIONS: [(&str, &str); 2] = [
-    ("models/consensus/raft_timers/mod.rs", "protocol/check_quorum.md"),
+    ("models/consensus/raft_timers/mod.rs", "check_quorum.md"),
     ("specs/incidents/kamu-1398.toml", "internal/outbox.md"),
 ];
 

@@ -12,7 +12,8 @@ use super::crates::Crate;
 use super::{dispatch, rust};
 
 /// The crates that define actors around a user's type.
-const TOOLKIT: [&str; 5] = ["quorate", "quorate_protocol", "quorate_cluster", "quorate_foreign", "quorate_tokio"];
+const TOOLKIT: [&str; 6] =
+    ["quorate", "quorate_protocol", "quorate_cluster", "quorate_foreign", "quorate_logs", "quorate_tokio"];
 
 /// The functions of each handler in Rust, by the variants of its input.
 type Found = BTreeMap<(Compiled, Vec<String>), Vec<Excerpt>>;
@@ -100,4 +101,19 @@ fn find_handler(names: &Compiled, variants: &[String]) -> Option<Vec<Excerpt>> {
         Some(handler) => dispatch::followed(&files, handler, variants),
         None => vec![Excerpt { name, ..Excerpt::default() }],
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_actor_of_the_toolkit_is_not_shown_as_a_handler() {
+        let is_shown = |actor| {
+            let (role, state) = Default::default();
+            find_handler(&Compiled { protocol: actor, actor, role, state, method: "on_msg" }, &[]).is_some()
+        };
+        assert!(!is_shown("quorate_logs::logs::history::replay::Client"));
+        assert!(is_shown("quorate_cluster::adapted::Adapted<my_lock::Client>"));
+    }
 }

@@ -54,7 +54,6 @@ impl<P, H> fmt::Debug for Fields<P, H> {
 /// that it matches, in their order. Each fact needs a rule.
 ///
 /// ```
-/// # use quorate_core as quorate;
 /// use quorate::model::History;
 ///
 /// #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize)]

@@ -6,7 +6,7 @@
 //!
 //! ```no_run
 //! use quorate_logs::logs::{Log, LogError, Mapping, Model, Verdict, check};
-//! use quorate_core::trace::Bounds;
+//! use quorate_trace::trace::Bounds;
 //!
 //! # fn test(entry: &dyn quorate_cluster::cluster::Entry, instance: &quorate_cluster::cluster::Instance) -> Result<(), LogError> {
 //! let model = Model::new(entry, instance, Mapping::default())?;

@@ -3,7 +3,7 @@
 //! ```
 //! use quorate_logs::logs::Verdict;
 //! use quorate_logs::logs::history::{History, Object, check};
-//! use quorate_core::trace::Bounds;
+//! use quorate_trace::trace::Bounds;
 //!
 //! let text = "0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n1 :ok :read nil";
 //! let history = History::read(Object::Register, &mut text.as_bytes())?;

@@ -3,8 +3,6 @@
 //! They name one another, so they are defined in one file. How they are made stands in `property`, `condition`, `observable` and
 //! `symmetry`.
 
-mod labels;
-
 use quorate_system::system::{Action, Caveat, Evidence, Linearization, ObservableCard, PropertyCard};
 use stateright::actor::{Actor, Envelope, Id};
 
