@@ -6,7 +6,8 @@
         return old                      return old
 
 The left method asks the store in Rust two *questions*. Wherever they have the same answers it does the same, so quorate
-takes that step without a call (`core/cluster/src/dynamic/store_steps.rs`). The right one has seen all keys, and keeps its call.
+takes that step without a call (`core/cluster/src/dynamic/store_steps.rs`). The right one has seen all keys,
+and keeps its call.
 
 Nothing is guessed from the source. A step declares its questions only if all of these guards hold:
 
