@@ -35,7 +35,7 @@ pub trait Handlers {
         self.tick_clock(node, state)
     }
 
-    /// Whether two states differ at most in the [tasks](super::Outline::has_tasks) of the node, or in what it keeps for
+    /// Whether two states differ at most in the tasks of the node, or in what it keeps for
     /// the tasks of its clients.
     fn are_equal_apart_from_tasks(&self, _node: usize, one: u32, other: u32) -> bool {
         one == other

@@ -14,16 +14,16 @@
 //! | trait | answers |
 //! |---|---|
 //! | [`Handlers`] | What does a node do with an input? |
-//! | [`FaultEffects`] | What does a fault do to a value? |
-//! | [`InputRules`] | Which inputs are optional, stale or retransmitted? |
-//! | [`NumberedValues`] | How are values ordered and renamed? |
-//! | [`Recording`] | What does the history remember of a step? |
-//! | [`Evaluation`] | Does a condition find something? |
-//! | [`Presentation`] | How does a report show a step? |
-//! | [`Diagnostics`] | Which code has not run, or looks wrong? |
+//! | `FaultEffects` | What does a fault do to a value? |
+//! | `InputRules` | Which inputs are optional, stale or retransmitted? |
+//! | `NumberedValues` | How are values ordered and renamed? |
+//! | `Recording` | What does the history remember of a step? |
+//! | `Evaluation` | Does a condition find something? |
+//! | `Presentation` | How does a report show a step? |
+//! | `Diagnostics` | Which code has not run, or looks wrong? |
 //!
-//! [`typed`] implements them for a `Protocol`, and is the only code that is generic over the protocol. A protocol costs as
-//! much to compile as that code does, so keep out anything that can work on numbers. [`dynamic`] implements them for
+//! `typed` implements them for a `Protocol`, and is the only code that is generic over the protocol. A protocol costs as
+//! much to compile as that code does, so keep out anything that can work on numbers. `dynamic` implements them for
 //! protocols that are described at run time, and [`actors`] for a stateright `ActorModel`.
 
 pub mod actors;
@@ -91,7 +91,7 @@ pub trait Behaviour:
     /// The untyped description of the instance: its nodes, its selected conditions and its connections.
     fn outline(&self) -> &Outline;
 
-    /// The place of the outline. Only [`Erased`] writes it, before the behaviour is shared.
+    /// The place of the outline. Only `Erased` writes it, before the behaviour is shared.
     fn outline_mut(&mut self) -> &mut Outline;
 
     /// Passes each declaration of the protocol to `add`. The outline is built from them.

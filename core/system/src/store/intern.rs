@@ -24,7 +24,7 @@ pub(crate) fn hash_of<T: Hash + ?Sized>(value: &T) -> u32 {
     (long_hash_of(value) >> u32::BITS) as u32
 }
 
-/// A hash whose high half is [`hash_of`].
+/// A hash whose high half is `hash_of`.
 #[inline]
 pub fn long_hash_of<T: Hash + ?Sized>(value: &T) -> u64 {
     let mut hasher = FxHasher::default();

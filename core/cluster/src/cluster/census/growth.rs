@@ -68,7 +68,7 @@ pub(crate) fn drop_bounded(
     drop_bounded_by(system, &mut |state, name| magnitudes.of(state, name), census, has_time);
 }
 
-/// Like [`drop_bounded`], for any system. `magnitude` measures the field with a name in a state.
+/// Like `drop_bounded`, for any system. `magnitude` measures the field with a name in a state.
 pub fn drop_bounded_by(
     system: &dyn TransitionSystem,
     magnitude: &mut dyn FnMut(&[Word], &str) -> u64,
