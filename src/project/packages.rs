@@ -30,7 +30,7 @@ const OTHERS: [&str; 13] = [
     "quorate-tokio",
 ];
 
-/// Whether a package is a part of quorate or of its library. The prefix would not tell: a user's crate may be `quorate-checks`.
+/// Whether a package is a part of quorate or of its library. The prefix is not enough: a user's crate may be `quorate-checks`.
 pub(crate) fn is_own_package(name: &str) -> bool {
     BELOW_TOOLKIT.contains(&name) || OTHERS.contains(&name)
 }

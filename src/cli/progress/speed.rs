@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_that_optimises_only_the_highest_crate_is_told_at_once() {
+    fn a_manifest_that_optimises_only_the_highest_crate_gets_the_note_at_once() {
         let is_due = |of_core| note(of_core, "0", "0").unwrap().is_due(Duration::ZERO, false);
         assert_eq!(["z", "2", "0"].map(is_due), [true, true, false]);
     }
