@@ -261,6 +261,8 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
         if called:
             connection["server"] = called[0] if len(called) == 1 else settings.servers[pair]
             settings.callers_only.add(pair if pair[1] == connection["server"] else (pair[1], pair[0]))
+        else:
+            connection["answering"] = settings.servers[pair]
     return connection
 
 

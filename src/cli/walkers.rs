@@ -16,7 +16,7 @@ use quorate_core::simulate::{Progress, Stopped};
 use super::terminal::{Streams, signals};
 use super::{Error, Session, models};
 use crate::run::share::{Answer, WalkJob};
-use crate::run::{NotWalked, take_walks};
+use crate::run::{NotWalked, system_of_walks, take_walks};
 
 /// A child process. Dropping it ends the process.
 pub(super) struct LocalWorker(pub(super) std::process::Child);
@@ -107,7 +107,7 @@ pub(crate) fn serve(session: &Session<'_>, progress: &dyn Progress, streams: &mu
         interrupted.store(true, Ordering::Relaxed);
     });
     let entry = session.workspace().protocol(&check.instance.protocol)?;
-    let system = entry.build(&check.instance).map_err(String::from);
+    let system = system_of_walks(&check, entry).map_err(String::from);
     let answer: Answer = system
         .and_then(|system| Ok(Tally::of(&take_walks(&check, entry, system, &settings, progress)?.1)))
         .map_err(NotWalked::Rejected);

@@ -51,7 +51,8 @@ impl ModelOptions {
         let Instance { params, deviations, environment, .. } = &*check.instance;
         let params = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let of_model = check.instance.defaults(entry).ok();
-        let usual = of_model.as_ref().map(|of_model| of_model.network);
+        let usual = of_model.as_ref().map(|of_model| (of_model.network, of_model.timing.orders_only_connections));
+        let has_usual_network = usual == Some((environment.network, environment.orders_only_connections));
         let defaults = of_model.as_ref().map(|of_model| of_model.timing.clone()).unwrap_or_default();
         let reduce = match check.reductions.words()[..] {
             [] => None,
@@ -64,7 +65,7 @@ impl ModelOptions {
             made => made.clone(),
         };
         let options = Self::new(params, deviations.clone(), assume)
-            .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
+            .set("network", (!has_usual_network).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));
         let declared = of_model.map(|of_model| of_model.environment());

@@ -47,7 +47,7 @@ pub(crate) use runner::History;
 pub(crate) use runner::{Board, Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks, share};
 pub use runner::{Job, Runner};
 pub use search::RunOptions;
-pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, Walked, take_walks};
+pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, Walked, system_of_walks, take_walks};
 pub use search::walks::{ReportOptions, WalkFinding, walk_check};
 #[cfg(feature = "cli")]
 pub(crate) use search::worker;

@@ -8,7 +8,7 @@ use std::hash::BuildHasher;
 
 use quorate_proof::proof::Proof;
 use quorate_system::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use quorate_system::system::{Explain, PropertySet};
+use quorate_system::system::{Explain, PropertySet, Withheld};
 use rustc_hash::FxBuildHasher;
 
 /// What the proofs of the reductions yield besides their verdicts.
@@ -18,8 +18,8 @@ pub(super) struct Coverage {
     pub(super) caveats: Option<Vec<Caveat>>,
     /// A hash of all calls of handlers and their results, from the first proof that has one.
     pub(super) fingerprint: Option<u64>,
-    /// Whether a proof has met a [late save](quorate_system::system::Shortcuts::has_uninterrupted_save) without its crash.
-    pub(super) has_uninterrupted_save: bool,
+    /// What the systems of the proofs have withheld, with the indices of the check.
+    pub(super) withheld: Withheld,
     /// The names of the properties whose only proof rests on `reads_fact`, in a check that does not accept that. Their
     /// verdicts must be withdrawn.
     pub(super) unproved: Vec<String>,
@@ -48,8 +48,7 @@ impl Coverage {
         // A proof covers every run, so what it has not used, no run uses.
         caveats.extend(system.internals().log.unused().into_iter().map(Caveat::from));
         caveats.extend(system.report_internals().notes.omissions(true));
-        let has_uninterrupted_save = system.internals().log.shortcuts().has_uninterrupted_save;
-        Self { caveats: Some(caveats), fingerprint, has_uninterrupted_save, unproved: Vec::new() }
+        Self { caveats: Some(caveats), fingerprint, ..Self::default() }
     }
 
     /// Adds the coverage of another proof about the same runs.
@@ -60,7 +59,7 @@ impl Coverage {
             (Some(_), None) => {}
         }
         self.fingerprint = self.fingerprint.or(other.fingerprint);
-        self.has_uninterrupted_save |= other.has_uninterrupted_save;
+        self.withheld = self.withheld.union(other.withheld);
         self.unproved.extend(other.unproved);
     }
 

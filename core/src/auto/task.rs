@@ -214,7 +214,7 @@ impl Task<'_> {
 
     /// The properties that a reduction can decide in this check, or why it does not apply.
     pub(super) fn decidable(&self, reduction: &dyn Reduction) -> Result<PropertySet, Obstacle> {
-        decidable(reduction, self.reducible(), self.settings.fairness)
+        Ok(decidable(reduction, self.reducible(), self.settings.fairness)?.intersection(self.settings.wanted))
     }
 
     /// Builds a new system with these properties for a search. A reduction gets the declared form, if there is one.
@@ -334,7 +334,13 @@ impl Task<'_> {
 
     /// The coverage of a proof of the `cleared` properties, which have the indices of the `searched` system.
     pub(super) fn coverage_of(&self, searched: &dyn Explain, cleared: PropertySet, proof: &Proof) -> Coverage {
-        Coverage::of_proof(searched, cleared, proof, self.model.is_compared)
+        let in_check = |own: PropertySet| {
+            let names = own.intersection(cleared).iter().map(|ix| &searched.properties()[ix].name).collect::<Vec<_>>();
+            self.all_properties().filter(|ix| names.contains(&&self.properties()[ix].name))
+        };
+        let withheld = searched.internals().log.shortcuts().withheld.map(in_check);
+
+        Coverage { withheld, ..Coverage::of_proof(searched, cleared, proof, self.model.is_compared) }
     }
 
     /// Adds the coverage of a search whose proofs of the `cleared` properties are the verdicts of the check. A caveat

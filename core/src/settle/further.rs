@@ -14,7 +14,7 @@ use quorate_cluster::model::Environment;
 use quorate_logs::logs::{Misfit, search_along};
 use quorate_search::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
 use quorate_system::memory::{Meter, Resident};
-use quorate_system::system::{Caveat, Explain, Successors, is_cut_before_goal};
+use quorate_system::system::{Caveat, Explain, Successors, Withheld, is_cut_before_goal};
 use quorate_system::traversal::{self, Order, Traversal};
 use quorate_trace::trace::{Labels, step_lines};
 
@@ -64,8 +64,8 @@ pub(super) struct Searcher<'a> {
     resident: Resident,
     /// For each further search that a verdict rests on: its environment, and the caveats that its handlers have raised.
     raised: RefCell<Vec<(Environment, Vec<Caveat>)>>,
-    /// Whether a further search has met a [late save](quorate_system::system::Shortcuts::has_uninterrupted_save) without its crash.
-    pub(super) has_uninterrupted_save: Cell<bool>,
+    /// What the further searches have withheld.
+    pub(super) withheld: Cell<Withheld>,
 }
 
 impl<'a> Searcher<'a> {
@@ -77,7 +77,7 @@ impl<'a> Searcher<'a> {
             started: Instant::now(),
             resident: Resident::now(),
             raised: RefCell::default(),
-            has_uninterrupted_save: Cell::new(false),
+            withheld: Cell::default(),
         }
     }
 
@@ -130,9 +130,7 @@ impl<'a> Searcher<'a> {
         let settings = Settings { limits: limits_with(quota, settings.limits), ..settings.clone() };
 
         let mut decisions = self.search_in(&*system, &settings, quota)?;
-        if system.internals().log.shortcuts().has_uninterrupted_save {
-            self.has_uninterrupted_save.set(true);
-        }
+        self.withheld.update(|earlier| earlier.union(system.internals().log.shortcuts().withheld));
 
         // The search along a scenario builds a system of its own.
         let system = decisions.first_mut().system.take().unwrap_or(system);

@@ -27,8 +27,8 @@
 //! | `late` | with more such calls, if quorate has chosen that bound. `bounds` asks it next |
 //!
 //! Then `raised` finds the caveats that only the runs of these searches have. `subjects` repeats all of this for
-//! a property that is stated for each node of a role. Last, `withheld` repeats the whole question with crashes within
-//! steps, or with ignored messages gone, if that can matter. Both use `repeated`.
+//! a property that is stated for each node of a role. Last, `withheld` repeats the question with all that crashes and
+//! connections can do, or with ignored messages gone, if that can matter. Both use `repeated`.
 
 mod assumptions;
 mod bounds;
@@ -107,9 +107,7 @@ fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Questi
     inquiry.decisions.first_mut().statistics.elapsed_us += searched_at.elapsed().as_micros() as u64;
     let Inquiry { caveats: settled, proved_without_assumptions, further_oversights, environments, .. } = inquiry;
 
-    if searcher.has_uninterrupted_save.get() {
-        decided.note_uninterrupted_save();
-    }
+    decided.note_withheld(searcher.withheld.get());
 
     // Settling may have called further handlers of the system. It has replaced the raised bounds by those that are
     // real.

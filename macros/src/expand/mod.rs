@@ -117,6 +117,15 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     items.extend(declaration.timed.as_ref().map(|timed| ("TIME", time(timed))));
     let is_connected = !declaration.connections.is_empty();
     items.extend(is_connected.then(|| ("closed", closed(declaration))));
+    items.extend(is_connected.then(|| ("serves", serves(declaration))));
+    if is_connected && declaration.network.is_none() && !is_overridden(declaration, "network") {
+        items.push((
+            "ORDERS_ONLY_CONNECTIONS",
+            quote!(
+                const ORDERS_ONLY_CONNECTIONS: bool = true;
+            ),
+        ));
+    }
     if let Some(kind) = declaration.network.clone().or_else(|| is_connected.then(|| format_ident!("Fifo"))) {
         items.push(("network", quote!(fn network(&self) -> #model::NetworkKind { #model::NetworkKind::#kind })));
     }
@@ -180,6 +189,23 @@ fn closed(declaration: &Declaration) -> TokenStream {
             #scope
             #(#cases)*
             None
+        }
+    }
+}
+
+/// The second role of a `connect` is the server.
+fn serves(declaration: &Declaration) -> TokenStream {
+    let cases = declaration.connections.iter().map(|Connection { roles, .. }| {
+        let [clients, servers] = roles.each_ref().map(|role| declaration.role(role).map(roles::ids));
+        quote!(#clients.contains(&quorate_client) && #servers.contains(&quorate_server))
+    });
+    let id = quote!(::quorate::Id);
+    let scope = roles::scope(declaration);
+    quote! {
+        #[allow(unused_variables, clippy::clone_on_copy)]
+        fn serves(&self, quorate_server: #id, quorate_client: #id) -> bool {
+            #scope
+            #((#cases))||*
         }
     }
 }
@@ -280,6 +306,14 @@ fn history(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
             }
         };
         items.push(("observe", observe));
+        if !is_overridden(declaration, "observe") {
+            items.push((
+                "MARKS_FACTS",
+                quote!(
+                    const MARKS_FACTS: bool = true;
+                ),
+            ));
+        }
     }
     if let Some(object) = &declaration.calls {
         let calls = if declaration.has_two_histories() { quote!(history.calls) } else { quote!(history) };

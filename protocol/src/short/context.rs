@@ -63,13 +63,6 @@ pub(super) enum Origin<'a, P: Roles> {
     Local,
 }
 
-/// A fact that a handler has recorded.
-pub(super) struct Recorded<F> {
-    pub(super) fact: F,
-    /// The number of the step's saves that must take effect before the fact counts.
-    pub(super) saves_before: usize,
-}
-
 /// What a handler can read and do. [`protocol!`](crate::protocol) calls it `Cx`.
 ///
 /// It dereferences to the protocol, so a handler reads `cx.params`, `cx.has(deviation)`, the ids of each role and each
@@ -80,7 +73,7 @@ pub struct Context<'a, P: Roles> {
     id: Id,
     origin: Origin<'a, P>,
     effects: Effects<P>,
-    facts: Vec<Recorded<P::Fact>>,
+    facts: Vec<P::Fact>,
 }
 
 impl<P: Roles> Deref for Context<'_, P> {
@@ -99,7 +92,7 @@ impl<'a, P: Roles> Context<'a, P> {
         origin: Origin<'a, P>,
         state: &mut P::State,
         input: Input<P>,
-    ) -> (Effects<P>, Vec<Recorded<P::Fact>>) {
+    ) -> (Effects<P>, Vec<P::Fact>) {
         let before = P::saved_fields(state);
         let mut cx = Self { protocol, id, origin, effects: Out::new(), facts: Vec::new() };
         P::handle(state, input, &mut cx);
@@ -240,14 +233,14 @@ impl<'a, P: Roles> Context<'a, P> {
 
     /// Records a fact in the history, for properties. Handlers cannot read it.
     ///
-    /// If a crash within the step prevents an earlier [`save`](Self::save) of the handler, it prevents the fact too.
+    /// It is an effect like a save or a send, so a crash can come before it and after it.
     pub fn record(&mut self, fact: P::OwnFact) {
         self.add_fact(P::fact(fact));
     }
 
     fn add_fact(&mut self, fact: P::Fact) {
-        let saves_before = self.effects.iter().filter(|effect| matches!(effect, Command::Save(_))).count();
-        self.facts.push(Recorded { fact, saves_before });
+        self.effects.remove_random(ChoiceKey::Fact.text());
+        self.facts.push(fact);
     }
 }
 
@@ -276,15 +269,12 @@ impl<'a, P: Roles> Context<'a, P> {
         self.effects.save(value);
     }
 
-    /// Saves before every message of this step, including those already sent. It replaces earlier saves of the step.
+    /// Saves before every message and fact of this step, including earlier ones. It replaces earlier saves of the step.
     pub fn save_before_sending(&mut self, value: P::Saved)
     where
         P: HasStorage,
     {
         self.effects.save_before_sending(value);
-        for recorded in &mut self.facts {
-            recorded.saves_before = 0;
-        }
     }
 
     /// Starts a save that can fail. In a later step `on_choice` gets `event(completion)`, and must call

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use quorate_cluster::model::{Cause, Node, Step};
-use stateright::actor::{Actor, Command, Id, Out};
+use stateright::actor::{Actor, Id, Out};
 
-use super::context::{Context, Effects, Input, Origin, Roles};
+use super::context::{Context, Input, Origin, Roles};
 
 /// The actor of a protocol whose roles are declared with fields. The id of a node decides its role.
 #[derive(Clone, Debug)]
@@ -84,10 +84,7 @@ pub fn current<'a, P: Roles>(protocol: &P, node: &Node<'a, Member<P>>) -> Cow<'a
     node.state.map_or_else(|| Cow::Owned(restored(protocol, node.id, node.storage)), Cow::Borrowed)
 }
 
-/// The facts that a step records. An actor has no command for them, so the handler runs again.
-///
-/// A crash may interrupt the step. Its unsent messages are then like lost ones, but a fact that follows a prevented save
-/// never happened. The save of `saved` fields is the first effect, so an observed step has all its facts.
+/// The facts that a whole step records. The commands of an actor only mark their places, so the handler runs again.
 #[doc(hidden)]
 pub fn facts<P: Roles>(protocol: &P, step: &Step<'_, Member<P>>) -> Vec<P::Fact> {
     let (origin, input) = match step.cause {
@@ -98,34 +95,7 @@ pub fn facts<P: Roles>(protocol: &P, step: &Step<'_, Member<P>>) -> Vec<P::Fact>
         Cause::Choose(choice) => (Origin::Local, Input::Choice(choice.clone())),
     };
     let mut state = step.before.cloned().unwrap_or_else(|| restored(protocol, step.node, step.stored_before));
-    let (effects, recorded) = Context::run(protocol, step.node, origin, &mut state, input);
-    let saves_done = saves_done::<P>(&effects, step);
-    recorded.into_iter().filter(|it| it.saves_before <= saves_done).map(|it| it.fact).collect()
-}
-
-/// How many of a handler's saves have taken effect in `step`: all up to the last one that precedes a sent message, or
-/// that the storage shows.
-fn saves_done<P: Roles>(effects: &Effects<P>, step: &Step<'_, Member<P>>) -> usize {
-    let mut saves = 0;
-    let mut sends = 0;
-    let mut done = 0;
-    for effect in effects.iter() {
-        match effect {
-            Command::Send(..) if sends == step.sent.len() => break,
-            Command::Send(..) => {
-                sends += 1;
-                done = saves;
-            }
-            Command::Save(value) => {
-                saves += 1;
-                if step.stored_after == Some(value) {
-                    done = saves;
-                }
-            }
-            _ => {}
-        }
-    }
-    done
+    Context::run(protocol, step.node, origin, &mut state, input).1
 }
 
 /// One tick of a node's clock.

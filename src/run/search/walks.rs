@@ -2,14 +2,14 @@
 
 use std::time::Instant;
 
-use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate_core::cluster::{BuildError, Entry, HANDLERS_BEHAVE, Instance};
 use quorate_core::engine::Path;
 use quorate_core::exit::Exit;
 use quorate_core::simulate::tally::{self, Tally};
 use quorate_core::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use quorate_core::sort::Arrange;
 use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
-use quorate_core::system::{Explain, Feature, PropertyCard, PropertySet, ShowsIn, StepKind, Vacuity};
+use quorate_core::system::{Explain, Feature, Instantiated, PropertyCard, PropertySet, ShowsIn, StepKind, Vacuity};
 use quorate_core::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 use serde::{Deserialize, Serialize};
 
@@ -99,7 +99,7 @@ pub fn walk_check(
     reporting: ReportOptions,
     progress: &dyn Progress,
 ) -> Result<WalkResult, String> {
-    let system = match entry.build(&check.instance) {
+    let system = match system_of_walks(&check, entry) {
         Ok(system) => system,
         Err(error) => return Ok(WalkResult::failed(check, NotWalked::Rejected(error.to_string()))),
     };
@@ -109,6 +109,15 @@ pub fn walk_check(
         Ok((system, simulation)) => conclude_walks(check, entry, &*system, simulation, quantities, reporting),
         Err(sentence) => WalkResult::failed(check, NotWalked::Rejected(sentence)),
     })
+}
+
+/// The system that the walks of a check take. No other search follows them, so it withholds no step.
+pub(crate) fn system_of_walks(check: &CheckRequest, entry: &dyn Entry) -> Result<Box<dyn Explain>, BuildError> {
+    let first = entry.build(&check.instance)?;
+    match first.instantiated().and_then(Instantiated::widest_environment) {
+        Some(environment) => entry.build(&Instance { environment, ..check.instance.to_instance() }),
+        None => Ok(first),
+    }
 }
 
 /// The walks of a check. Those that estimate evaluate no liveness, because they must not end early.
@@ -145,7 +154,7 @@ pub(crate) fn take_walks(
             simulation.stopped = Stopped::Count;
         }
         tallies.push(Tally::of(&simulation));
-        system = entry.build(&check.instance)?;
+        system = system_of_walks(check, entry)?;
         if !continues {
             let all = tally::combine(&*system, walks_of(check, settings), &tallies).ok_or(NOT_REPEATED)?;
             return Ok((system, Simulation { elapsed_us: started.elapsed().as_micros() as u64, ..all }));
@@ -166,8 +175,12 @@ pub(crate) fn conclude_walks(
 ) -> WalkResult {
     let properties = system.properties().to_vec();
     let mut caveats = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
-    caveats.extend(missing_runs(system, &check.instance));
-    let found = report_violations(system, &simulation, &check.instance, reporting);
+    let mut instance = check.instance.to_instance();
+    if let Some(cluster) = system.instantiated() {
+        instance.environment.clone_from(cluster.environment());
+    }
+    caveats.extend(missing_runs(system, &instance));
+    let found = report_violations(system, &simulation, &instance, reporting);
     if let Some(sentence) = found
         .iter()
         .find_map(|(_, path)| system.internals().paths.confirm_path(&path.states, &path.steps).err())
@@ -175,8 +188,7 @@ pub(crate) fn conclude_walks(
     {
         return WalkResult::failed(check, NotWalked::Rejected(sentence));
     }
-    let refused =
-        |(found, path): &(WalkFinding, Path)| Unsupported::at_end(system, path, &check.instance, found.property_ix);
+    let refused = |(found, path): &(WalkFinding, Path)| Unsupported::at_end(system, path, &instance, found.property_ix);
     if let Some(unsupported) = found.iter().find_map(refused) {
         return WalkResult::failed(check, NotWalked::Unsupported(Box::new(unsupported)));
     }
@@ -281,9 +293,10 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
         && environment.can_lose_messages();
     let has_subjects = system.instantiated().is_some_and(|it| it.subject_counts().iter().any(|count| *count > 1));
+    let has_other_starts = system.instantiated().is_some_and(|it| it.interrupted_start_count() != Some(0));
     let runs = [
         (has_subjects, "a property with `each` for other nodes than the first"),
-        (shortcuts.has_uninterrupted_save, "crashes before a save that follows a send or a save"),
+        (has_other_starts, "crashes before a save or a fact within the first start of a node"),
         (!shortcuts.seeing_ignored.is_empty(), "states in which an ignored message is gone"),
         (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
         (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),

@@ -14,7 +14,8 @@ use crate::spec::reader::{Form, Node, Reader, Section, Words};
 pub(super) const NETWORKS: &Words<NetworkKind> =
     &[("unordered", NetworkKind::Unordered), ("duplicating", NetworkKind::Duplicating), ("fifo", NetworkKind::Fifo)];
 pub(super) const NO_OPS: &Words<NoOpDelivery> = &[("wait", NoOpDelivery::Wait), ("consume", NoOpDelivery::Consume)];
-const IN_FLIGHT: &Words<InFlightAtCrash> = &[("kept", InFlightAtCrash::Kept), ("lost", InFlightAtCrash::Lost)];
+const IN_FLIGHT: &Words<InFlightAtCrash> =
+    &[("either", InFlightAtCrash::Either), ("kept", InFlightAtCrash::Kept), ("lost", InFlightAtCrash::Lost)];
 
 const WITHIN_STEPS: &Words<WithinSteps> = &[
     ("never", WithinSteps::Never),

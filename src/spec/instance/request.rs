@@ -102,6 +102,7 @@ impl InstanceRequest {
         let mut environment = self.faults.over(defaults.environment_in(time));
         self.budgets.apply_to(&mut environment);
         environment.network = self.network.unwrap_or(environment.network);
+        environment.orders_only_connections &= self.network.is_none();
         environment.no_op = self.no_op.unwrap_or(environment.no_op);
         environment.assume = self.assumptions.clone().unwrap_or(environment.assume);
         environment.assume.retain(|name| !self.tested_assumptions.contains(name));
@@ -138,7 +139,7 @@ impl InstanceRequest {
             self.assumptions = Some(wanted.assume.clone());
         }
         self.tested_assumptions.clone_from(&wanted.tested_assumptions);
-        if wanted.network != present.network {
+        if (wanted.network, wanted.orders_only_connections) != (present.network, present.orders_only_connections) {
             self.network = Some(wanted.network);
         }
         if wanted.no_op != present.no_op {

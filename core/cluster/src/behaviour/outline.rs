@@ -70,6 +70,8 @@ pub struct Outline {
     pub(crate) connections: Vec<(usize, usize)>,
     /// The connections with a server: each is that, and its client.
     pub(crate) servers: Vec<(usize, usize)>,
+    /// The connections on which one end only answers: each is that end, and the other.
+    pub(crate) answering: Vec<(usize, usize)>,
     /// The connections whose requests outlive them: each is the server, its client, and how many stay in flight.
     pub(crate) stranding: Vec<(usize, usize, usize)>,
     /// The connections to which the budget of duplicates applies.
@@ -78,6 +80,10 @@ pub struct Outline {
     pub(crate) ordered: Vec<(usize, usize)>,
     /// The pairs of nodes whose messages keep no order, the lower id first.
     pub(crate) pools: Vec<(usize, usize)>,
+    /// What the protocol assumes of its messages.
+    pub(crate) premises: Premises,
+    /// Whether a property, selected or not, or an assumption about states gets the messages in flight.
+    pub(crate) may_read_messages: bool,
     /// Whether states may have the positions and the variables of tasks, which are no progress.
     pub(crate) has_tasks: bool,
     /// Whether timers may wait for answers.
@@ -116,6 +122,17 @@ pub struct Outline {
     pub(crate) has_stateright_conditions: bool,
     /// Whether the observer is off, so that the history stays the first one.
     pub(crate) skips_observer: bool,
+}
+
+/// What a protocol assumes of its messages when a node crashes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Premises {
+    /// They wait for a node that is down.
+    pub(crate) has_reliable_links: bool,
+    /// Those of one step are sent together with its last save.
+    pub(crate) has_atomic_sends: bool,
+    /// Some are [sent again](crate::model::Retransmission) until they have an effect.
+    pub(crate) has_retransmission: bool,
 }
 
 /// A member, without its actor.
@@ -178,6 +195,11 @@ pub enum Declaration<'a> {
         server: usize,
         client: usize,
     },
+    Answers {
+        server: usize,
+        client: usize,
+    },
+    Premises(Premises),
     Strands {
         server: usize,
         client: usize,
@@ -199,6 +221,13 @@ pub enum Declaration<'a> {
 }
 
 impl Outline {
+    /// The connections for which the protocol does not say itself what becomes of the requests in flight.
+    pub(crate) fn plain_connections(&self) -> impl Iterator<Item = &(usize, usize)> {
+        self.connections.iter().filter(|ends| {
+            self.stranding.iter().all(|&(server, client, _)| **ends != (server.min(client), server.max(client)))
+        })
+    }
+
     /// Whether a node has deadlines in its state, even if this check does not count them down.
     pub(crate) fn keeps_deadlines(&self, node: usize) -> bool {
         self.expiring_on_access.contains(&node)
@@ -248,6 +277,8 @@ impl Outline {
                 Declaration::CountsRestarts(node) => outline.counting_restarts.push(node),
                 Declaration::CountsAllRestarts => outline.counts_all_restarts = true,
                 Declaration::Server { server, client } => outline.servers.push((server, client)),
+                Declaration::Answers { server, client } => outline.answering.push((server, client)),
+                Declaration::Premises(premises) => outline.premises = premises,
                 Declaration::Strands { server, client, most } => {
                     outline.stranding.extend((most > 0).then_some((server, client, most)));
                 }
@@ -271,6 +302,11 @@ impl Outline {
                 }
             }
         }
+
+        // Systems with different properties must have the same steps, so this precedes the selection.
+        let of_properties = properties.iter().flat_map(|&(_, _, condition, trigger)| [Some(condition), trigger]);
+        let of_states = assumptions.iter().filter(|(name, ..)| Some(*name) != outline.retry_bound).map(|it| it.2);
+        outline.may_read_messages = of_properties.flatten().chain(of_states).any(|it| it.reads == Reads::World);
 
         let further = properties.split_off(first_subject_count.unwrap_or(properties.len()));
         properties.retain(|(_, card, ..)| wanted.is_none_or(|wanted| wanted.contains(&card.name)));

@@ -18,7 +18,7 @@ use stateright::actor::{Actor, Command as ActorCommand, Envelope, Id, Out};
 
 use super::data::{AnyDatum, Cast, Data};
 use super::dependencies::{Dependencies, HANDLERS_BEHAVE, RuleFields, Sight};
-use super::outline::{Declaration, Source};
+use super::outline::{Declaration, Premises, Source};
 use super::{
     Behaviour, Command, ConditionInfo, Diagnostics, Draft, Drafts, Erased, Evaluation, FaultEffects, Handlers, Input,
     InputRules, Kind, Mark, MessageReading, NodeView, NumberedValues, Outline, Presentation, Reaction, Reads, Reason,
@@ -178,11 +178,12 @@ trait Stored: Sized + 'static {
 
 impl<T: 'static> Stored for T {}
 
-/// The command for `choose_random`, which also carries syncs.
+/// The command for `choose_random`, which also carries syncs and the places of facts.
 fn choice(data: &Data, key: &str, options: &dyn AnyValue, option_count: usize) -> Command {
     let ends_save = match ChoiceKey::of(key) {
         ChoiceKey::Sync(part) => return Command::Sync(part.to_owned()),
         ChoiceKey::EndsSession(client) => return Command::EndsSession { client },
+        ChoiceKey::Fact => return Command::Record,
         decoded => decoded == ChoiceKey::Save,
     };
     let options = data.number(Kind::Options, options);
@@ -542,6 +543,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
             for one in 0..other {
                 if self.0.closed(Id::from(one), Id::from(other)).is_some() {
                     add(Declaration::Connection(one, other));
+                    for (server, client) in [(one, other), (other, one)] {
+                        if self.0.serves(Id::from(server), Id::from(client)) {
+                            add(Declaration::Answers { server, client });
+                        }
+                    }
                 }
                 if self.0.has_pool(Id::from(one), Id::from(other)) {
                     add(Declaration::Pool(one, other));
@@ -555,6 +561,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
         if can_fail {
             add(Declaration::FallibleHistory);
         }
+        add(Declaration::Premises(Premises {
+            has_reliable_links: P::ASSUMES_RELIABLE_LINKS,
+            has_atomic_sends: P::ASSUMES_ATOMIC_SENDS,
+            has_retransmission: P::RETRANSMISSION.is_some(),
+        }));
         if P::HAS_TASKS {
             add(Declaration::Tasks);
         }
@@ -776,6 +787,15 @@ impl<P: Protocol> Recording for Typed<P> {
         for step in steps {
             self.with_step(step, &mut |step| self.0.observe(step, &mut facts));
         }
+        if facts.is_empty() { None } else { Some(self.data().number(Kind::Facts, &facts)) }
+    }
+
+    fn observe_interrupted(&self, steps: &[StepView<'_>], recorded: usize) -> Option<u32> {
+        let all = self.observe(steps)?;
+        if const { !P::MARKS_FACTS } {
+            return Some(all);
+        }
+        let facts: Vec<_> = self.facts(all).iter().take(recorded).cloned().collect();
         if facts.is_empty() { None } else { Some(self.data().number(Kind::Facts, &facts)) }
     }
 

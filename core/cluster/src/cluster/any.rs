@@ -16,7 +16,7 @@ use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::behaviour::actors::ActorBehaviour;
 use crate::error::BuildError;
-use crate::model::{Edition, Environment, NetworkKind, Reductions};
+use crate::model::{Edition, Environment, Interpretation, NetworkKind, Reductions};
 
 /// Builds the cluster of the same instance and properties in another environment, without reductions.
 type Rebuild = Box<dyn Fn(&Environment) -> Option<AnyCluster> + Send + Sync>;
@@ -124,12 +124,14 @@ impl AnyCluster {
     /// The same protocol and properties in another environment, without reductions.
     pub fn in_environment(&self, environment: &Environment) -> Option<Self> {
         let own = self.environment();
+        let Interpretation { breadth, interrupted_starts, .. } = environment.interpretation;
         match &self.rebuild {
             Some(rebuild) => rebuild(environment),
             // The assumptions, the subject and the edition are part of the behaviour.
             None if environment.assume != own.assume
                 || environment.tested_assumptions != own.tested_assumptions
-                || environment.interpretation != own.interpretation =>
+                || environment.interpretation
+                    != Interpretation { breadth, interrupted_starts, ..own.interpretation } =>
             {
                 None
             }

@@ -4,7 +4,7 @@ use quorate_system::sort::Arrange;
 use quorate_system::system::{Action, Cut, InFlight, NodeSnapshot, Snapshot, StepKind, Value, Word};
 
 use super::nodes::{Life, NodeGraphs, NodeState, OpenChoice, Pace};
-use super::rules::{Within, message_of, shown};
+use super::rules::{Channel, Within, message_of, shown};
 use super::steps::{GlobalStep, Move, Step, Steps, corrupted};
 use super::words::Words;
 use crate::behaviour::Kind;
@@ -45,7 +45,7 @@ pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
     let rules = words.rules();
     let mut network = Vec::new();
     for (node, &word) in state[..rules.node_count()].iter().enumerate() {
-        let channel = |flight: &u32| graphs.channel(node, message_of(*flight));
+        let channel = |flight: &u32| Channel::of(*flight, |message| graphs.channel(node, message));
         for flights in words.inbox(node, word).chunk_by(|one, other| channel(one).commutes_with(channel(other))) {
             let shown = |flight: &u32| (in_flight(graphs, node, message_of(*flight)), rules.inbox().ticks(*flight));
             let start = network.len();

@@ -4,6 +4,7 @@
 
 use quorate_system::system::Feature;
 
+use super::rules::Points;
 use super::steps::Steps;
 use crate::behaviour::Reads;
 use crate::model::{
@@ -31,6 +32,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         pauses,
         partitions,
         time,
+        // The rules combine it with the breadth.
+        orders_only_connections: _,
         // Each reduction chooses its own rule for ignored messages.
         no_op: _,
         // The rules know whether any timer is subject to this budget.
@@ -61,8 +64,9 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         late: _,
         no_late_losses: _,
         edition: _,
-        // The rules combine it with `within_steps`.
-        interrupts_late_saves: _,
+        // The rules combine it with what a crash may do.
+        breadth: _,
+        interrupted_starts,
         // Only a design sets it, and that is no cluster.
         no_nodes: _,
         // It only selects among the conditions of a property.
@@ -91,8 +95,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         Feature::Crashes => crashes.allows_any(),
         Feature::UnlimitedCrashes => crashes.bound().is_none(),
         Feature::CrashesAtOnce => at_once.bound().is_some(),
-        Feature::LossAtCrash => *in_flight != InFlightAtCrash::Kept,
-        Feature::CrashesWithinSteps => rules.interrupts_steps(),
+        Feature::LossAtCrash => *in_flight == InFlightAtCrash::Lost || rules.crashes().loses_unheard,
+        Feature::CrashesWithinSteps => rules.crashes().points != Points::None || *interrupted_starts != 0,
         Feature::CrashNotices => outline.has_crash_notices && crashes.allows_any() && !restart,
         Feature::DiskFaults => {
             [lost_saves, torn_saves, failed_saves, power_failures].iter().any(|fault| fault.total.allows_any())
@@ -128,6 +132,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
 
 /// Without any fault, a connection is an ordinary channel.
 fn may_close_connections(environment: &Environment) -> bool {
-    let calm = Environment { network: environment.network, no_op: environment.no_op, ..Environment::default() };
+    let Environment { network, orders_only_connections, no_op, .. } = *environment;
+    let calm = Environment { network, orders_only_connections, no_op, ..Environment::default() };
     Environment { timeouts: Losses::default(), ..environment.clone() } != calm
 }

@@ -7,7 +7,7 @@ use quorate_system::system::Word;
 use rustc_hash::FxHashMap;
 
 use super::any::AnyCluster;
-use super::rules::{left_of, message_of, with_message};
+use super::rules::{message_of, renumbered};
 use super::words::Words;
 use crate::behaviour::Kind;
 
@@ -59,7 +59,7 @@ impl<'a> Import<'a> {
                 let message = message_of(*flight);
                 let copy =
                     self.messages.entry((node, message)).or_insert_with(|| to.import_message(from, node, message));
-                with_message(*copy, left_of(*flight))
+                renumbered(*flight, *copy)
             };
             let flights = self.from.inbox(node, word).iter().map(flight).collect();
             let inbox = to.rules().inbox().in_order(flights, |message| to.channel(node, message));

@@ -20,6 +20,7 @@ use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::Verifier;
+use super::withheld::{premises, withheld};
 use crate::behaviour::{MessageReading, NodeView};
 use crate::model::Countdown;
 
@@ -149,8 +150,7 @@ impl SearchLog for AnyCluster {
             has_barred_timeout: self.steps.shortcuts().contains(Shortcut::BarredTimeout),
             has_looping_wait: self.steps.shortcuts().contains(Shortcut::LoopingWait),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
-            has_uninterrupted_save: self.steps.graphs().has_uninterrupted_save(),
-            late_start: self.steps.graphs().late_start().map(str::to_owned),
+            withheld: withheld(&self.steps),
             seeing_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::Reads),
             may_see_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::NotYet),
             finer_ticks_ms: finer_ticks_ms(self),
@@ -189,13 +189,7 @@ impl CodeFailures for AnyCluster {
 impl ModelNotes for AnyCluster {
     fn omissions(&self, is_complete: bool) -> Vec<Caveat> {
         let mut omissions = self.steps.graphs().behaviour().omissions(is_complete);
-        let environment = self.steps.rules().environment();
-        let may_reset = environment.partitions.total.allows_any() || environment.loss.total.allows_any();
-        let outline = self.steps.graphs().behaviour().outline();
-        let loses_requests = outline.connections.len() > outline.stranding.len();
-        if loses_requests && may_reset {
-            omissions.push(Caveat::unexplored("a request that arrives late, after its connection has closed"));
-        }
+        omissions.extend(premises(&self.steps));
         omissions
     }
 

@@ -299,8 +299,10 @@ mod steps;
 mod system;
 mod unlinked;
 mod verify;
+mod withheld;
 mod words;
 
+pub use self::withheld::{ATOMIC_SENDS, RELIABLE_LINKS};
 pub use actors::real_form;
 pub use any::AnyCluster;
 pub use dynamic::DynamicEntry;

@@ -40,6 +40,7 @@ use super::missed::Missed;
 use super::pruning::Calls;
 use super::rules::Merged;
 use super::verify::{audit, confirm_reductions};
+use super::withheld::widest_environment;
 use crate::model::{Edition, Environment};
 
 impl TransitionSystem for AnyCluster {
@@ -392,6 +393,14 @@ impl Instantiated for AnyCluster {
 
     fn subject_counts(&self) -> &[usize] {
         &self.behaviour().outline().subject_counts
+    }
+
+    fn interrupted_start_count(&self) -> Option<u32> {
+        self.steps.graphs().all_crashed_starts().map(|all| all.len() as u32 - 1)
+    }
+
+    fn widest_environment(&self) -> Option<Environment> {
+        widest_environment(&self.steps)
     }
 
     fn lacks_resend_at_start(&self) -> bool {

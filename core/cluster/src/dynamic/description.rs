@@ -52,6 +52,10 @@ pub(crate) struct Declared {
     pub(crate) default_late: Option<u32>,
     connections: Vec<Connection>,
     pools: Vec<RolePair>,
+    /// Whether it assumes that the messages to a crashed node wait for its restart.
+    pub(crate) reliable_links: bool,
+    /// Whether it assumes that the messages of a step are sent together with its last save.
+    pub(crate) atomic_sends: bool,
     /// The roles whose nodes learn the number of each restart.
     pub(crate) counts_restarts: Vec<String>,
     /// Whether no number of a restart comes twice, even with unlimited crashes.
@@ -254,6 +258,7 @@ impl Declared {
             time: timing.map_or(Time::Asynchronous, Time::Timed),
             timeouts: self.timeouts.unwrap_or_default(),
             given: self.assumptions.iter().filter(|it| it.given).map(|it| it.name.clone()).collect(),
+            orders_only_connections: false,
         }
     }
 
@@ -264,6 +269,12 @@ impl Declared {
 
     pub(crate) fn serves(&self, server: &str, client: &str) -> bool {
         self.connections.iter().any(|it| it.between.is(server, client) && it.server.as_deref() == Some(server))
+    }
+
+    /// Whether a role only answers another one on their connection.
+    pub(crate) fn answers(&self, server: &str, client: &str) -> bool {
+        let connections = self.connections.iter().filter(|it| it.between.is(server, client));
+        connections.filter_map(|it| it.server.as_deref().or(it.answering.as_deref())).any(|role| role == server)
     }
 
     pub(crate) fn stranded_max(&self, one: &str, other: &str) -> usize {

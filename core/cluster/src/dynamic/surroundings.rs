@@ -58,6 +58,8 @@ pub(super) struct Connection {
     pub(super) notice: Term,
     /// The role that is a server, if one is.
     pub(super) server: Option<String>,
+    /// The role that only answers, if that is no `server`.
+    pub(super) answering: Option<String>,
     /// Whether its messages keep their order on any network.
     #[serde(default)]
     pub(super) ordered: bool,

@@ -4,6 +4,7 @@
 
 pub(crate) const SAVE_KEY: &str = "try_save()";
 pub(crate) const SYNC_PREFIX: &str = "sync() ";
+const FACT_KEY: &str = "record()";
 const SESSION_PREFIX: &str = "ends_session() ";
 
 /// What the key of a choice stands for. Disk commands are choices, so that an actor that uses them is still a valid
@@ -18,6 +19,8 @@ pub enum ChoiceKey<'a> {
     Sync(&'a str),
     /// The timer that was just set ends a session of this node. It has no options.
     EndsSession(usize),
+    /// The handler records its next fact here. It has no options.
+    Fact,
 }
 
 impl<'a> ChoiceKey<'a> {
@@ -30,6 +33,7 @@ impl<'a> ChoiceKey<'a> {
         match key.strip_prefix(SYNC_PREFIX) {
             Some(part) => Self::Sync(part),
             None if key == SAVE_KEY => Self::Save,
+            None if key == FACT_KEY => Self::Fact,
             None => Self::Own(key),
         }
     }
@@ -39,6 +43,7 @@ impl<'a> ChoiceKey<'a> {
         match self {
             Self::Own(key) => key.to_owned(),
             Self::Save => SAVE_KEY.to_owned(),
+            Self::Fact => FACT_KEY.to_owned(),
             Self::Sync(part) => [SYNC_PREFIX, part].concat(),
             Self::EndsSession(client) => format!("{SESSION_PREFIX}{client}"),
         }

@@ -64,13 +64,14 @@ pub(crate) use operations::judged_answers;
 pub use operations::{Call, CallFact, Operations, Sequential, count_answers};
 pub use params::{ChoiceParam, Domain, ParamType, ParamValue, Parameter, Params};
 pub use property::{PropertyBuilder, StepPropertyBuilder};
+pub(crate) use protocol::defaults_of;
 pub use protocol::{
     Assumption, Awaited, Condition, Nodes, NodesStep, Observable, Property, Protocol, ProtocolInfo, Reading,
     Retransmission, StepCondition, Symmetry, World,
 };
 pub use quorate_system::refusal::Refusal;
 pub use quorate_system::system::environment::{
-    Budget, Choosing, Clocks, Crashes, Defaults, Delay, Edition, Environment, FAULTS, Fault, FaultSetting,
+    Breadth, Budget, Choosing, Clocks, Crashes, Defaults, Delay, Edition, Environment, FAULTS, Fault, FaultSetting,
     InFlightAcrossSides, InFlightAtCrash, Interpretation, LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions,
     Pauses, Time, Timing, Topology, WithinSteps,
 };

@@ -80,6 +80,24 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         None
     }
 
+    /// Whether `server` only answers `client` on their connection. A request may arrive after its connection has closed, and
+    /// an answer may not. If neither end is a server, the messages of both are requests.
+    fn serves(&self, server: Id, client: Id) -> bool {
+        false
+    }
+
+    /// Whether the [network](Self::network) `Fifo` keeps the order only between nodes that have a connection. A check that
+    /// names a network changes that.
+    const ORDERS_ONLY_CONNECTIONS: bool = false;
+
+    /// Whether the protocol assumes that the messages to a crashed node wait for its restart. Otherwise each may be lost. A
+    /// result names this assumption, and `in_flight = "either"` lifts it.
+    const ASSUMES_RELIABLE_LINKS: bool = false;
+
+    /// Whether the protocol assumes that no crash comes between the last save of a step and its messages, or between those.
+    /// A result names this assumption, and `within_steps = "messages"` lifts it.
+    const ASSUMES_ATOMIC_SENDS: bool = false;
+
     /// A perfect failure detector for nodes that stay down: the message that such a node sends to all others as it
     /// crashes. A node that restarts can send it in `on_start`.
     fn crash_notice(&self) -> Option<<Self::Actor as Actor>::Msg> {
@@ -114,8 +132,7 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// The environment that the protocol assumes: its [network](Self::network), its [time](Self::TIME), and no faults
     /// but one early timeout if timers [wait for answers](Self::AWAITED).
     fn environment(&self) -> Environment {
-        Defaults::of_protocol(Self::TIME, Self::AWAITED.is_some(), Self::GIVEN)
-            .applied_to(Environment { network: self.network(), ..Environment::default() })
+        defaults_of::<Self>().applied_to(Environment { network: self.network(), ..Environment::default() })
     }
 
     /// Refuses an environment in which the verdicts would be wrong. Checks from a catalogue call it.
@@ -148,6 +165,10 @@ pub trait Protocol: Sized + Send + Sync + 'static {
 
     /// Records facts about `step`.
     fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {}
+
+    /// Whether those facts are the ones that the handler has marked among its commands, as in `protocol!`. A crash can then
+    /// come before each. Otherwise the observer sees the step as far as its saves are done.
+    const MARKS_FACTS: bool = false;
 
     /// Whether the property or assumption with this name depends on a fact. Prefer [`history!`](crate::history), from which
     /// quorate derives that. This function is not called for such a history.
@@ -390,6 +411,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     fn step_note(&self, step: &Step<'_, Self::Actor>) -> Option<String> {
         None
     }
+}
+
+/// The settings of a protocol that options and specs override, besides its network.
+pub(crate) fn defaults_of<P: Protocol>() -> Defaults {
+    let defaults = Defaults::of_protocol(P::TIME, P::AWAITED.is_some(), P::GIVEN);
+    Defaults { orders_only_connections: P::ORDERS_ONLY_CONNECTIONS, ..defaults }
 }
 
 /// The type of [`Protocol::AWAITED`]. It gets the protocol, the id of a node and one of its timers.

@@ -15,6 +15,8 @@ pub struct Settings {
     pub limits: Limits,
     /// When the search may end before it has seen everything.
     pub stop_when: StopWhen,
+    /// The properties that need a verdict. The search may leave the others undecided.
+    pub wanted: PropertySet,
     /// Which findings get a path.
     pub paths: Paths,
     /// Overrides the fairness that the properties declare.
@@ -31,6 +33,7 @@ impl Default for Settings {
             threads,
             limits: Limits::default(),
             stop_when: StopWhen::Never,
+            wanted: PropertySet::ALL,
             paths: Paths::Violations,
             fairness: FairnessOverride::default(),
             remember_all: false,

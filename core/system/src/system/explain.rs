@@ -96,6 +96,13 @@ pub trait Instantiated {
     /// of its environment.
     fn subject_counts(&self) -> &[usize];
 
+    /// In how many ways nodes can crash within their first start, apart from not at all. The system has only the one that
+    /// its environment names. `None` if they are too many to search.
+    fn interrupted_start_count(&self) -> Option<u32>;
+
+    /// The environment in which the system has all steps that its faults allow. `None` if it has them already.
+    fn widest_environment(&self) -> Option<Environment>;
+
     /// Whether the assumption about resends is made, and a node lacks a resend before it has taken any step.
     fn lacks_resend_at_start(&self) -> bool;
 }

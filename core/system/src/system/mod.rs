@@ -55,7 +55,7 @@ pub use deadlock::{GaveUp, IDLE_STATES_MAX, deadlocked, has_more_copies, is_stuc
 pub use declared::Mark;
 pub use declared::{
     BlockedStep, Caption, Compiled, Declarations, Excerpt, Grounds, Handler, Lane, LaneKind, Meaning, Rejections,
-    Shortcuts, ShownNode, ShownTable, ShownTask, ValuesOf,
+    Shortcuts, ShownNode, ShownTable, ShownTask, ValuesOf, Withheld,
 };
 pub use evidence::Evidence;
 pub use explain::least_by_action;

@@ -56,6 +56,7 @@ fn network(environment: &Environment) -> String {
     let network = match environment.network {
         NetworkKind::Unordered => "unordered network",
         NetworkKind::Duplicating => "unordered network that may deliver a message repeatedly",
+        NetworkKind::Fifo if environment.orders_only_connections => "FIFO connections",
         NetworkKind::Fifo => "FIFO network",
     };
     match environment.no_op {
@@ -168,14 +169,18 @@ fn crash_details(crashes: &Crashes) -> String {
         text += ", no restart";
     }
     text += match crashes.within_steps {
+        WithinSteps::Unstated => "",
         WithinSteps::Never => ", only between steps",
-        WithinSteps::LateSaves => "",
-        WithinSteps::Saves => ", also before each save of a step",
+        WithinSteps::LateSaves => ", within a step only before a late save",
+        WithinSteps::Saves => ", within a step only before a save",
         WithinSteps::Messages => ", also between the saves and messages of a step",
     };
-    if crashes.in_flight == InFlightAtCrash::Lost {
-        text += ", messages to crashed nodes are lost";
-    }
+    text += match crashes.in_flight {
+        InFlightAtCrash::Unstated => "",
+        InFlightAtCrash::Either => ", messages to crashed nodes may be lost",
+        InFlightAtCrash::Kept => ", messages wait for crashed nodes",
+        InFlightAtCrash::Lost => ", messages to crashed nodes are lost",
+    };
     text
 }
 

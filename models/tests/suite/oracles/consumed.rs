@@ -37,7 +37,7 @@ fn differences(mut check: CheckRequest, states_max: u64) -> Option<Vec<String>> 
         false => StopWhen::Never,
     };
     let settings =
-        Settings { threads: 1, limits, stop_when, paths: Paths::None, fairness: check.fairness, remember_all: false };
+        Settings { threads: 1, limits, stop_when, paths: Paths::None, fairness: check.fairness, ..Settings::default() };
     let found = explore(&*system, &settings, &Silent);
     let verdicts = cards.iter().enumerate().map(|(ix, card)| (card, found.verdict(ix, card.kind)));
     let decided: Vec<_> = verdicts.filter(|(_, verdict)| !matches!(verdict, Verdict::Undecided(_))).collect();

@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::run::result::record::CheckDef;
 use crate::run::runner::Runner;
-use crate::run::search::walks::{NOT_REPEATED, NotWalked, ReportOptions, WalkResult, conclude_walks, walks_of};
+use crate::run::search::walks::{
+    NOT_REPEATED, NotWalked, ReportOptions, WalkResult, conclude_walks, system_of_walks, walks_of,
+};
 use crate::spec::CheckRequest;
 
 /// Some walks of a check.
@@ -35,7 +37,7 @@ impl WalkJob {
     /// Combines the answers for consecutive ranges of walks.
     pub(crate) fn conclude(&self, entry: &dyn Entry, answers: Vec<Answer>, reporting: ReportOptions) -> WalkResult {
         let conclude = |tallies: Vec<Tally>| {
-            let system = entry.build(&self.check.instance)?;
+            let system = system_of_walks(&self.check, entry)?;
             let simulation =
                 tally::combine(&*system, walks_of(&self.check, &self.settings), &tallies).ok_or(NOT_REPEATED)?;
             Ok(conclude_walks(self.check.clone(), entry, &*system, simulation, &[], reporting))

@@ -25,7 +25,7 @@ use self::history::{Fact, Past, or_fail};
 use self::reader::Reader;
 use self::usage::Usage;
 use super::data::{AnyDatum, Data};
-use super::outline::{Declaration, Source};
+use super::outline::{Declaration, Premises, Source};
 use super::{
     Behaviour, Boot, Command, Declaring, Diagnostics, Erased, Evaluation, FaultEffects, Handlers, Input, InputRules,
     Kind, LeafOptions, Mark, NodeView, NumberedValues, Outline, Presentation, Reaction, Reason, Recording, StepView,
@@ -300,6 +300,11 @@ impl Behaviour for Dynamic {
         }
         let declared = &self.code.code.description().0;
         declared.marks.iter().for_each(|mark| add(Declaration::Mark(*mark)));
+        add(Declaration::Premises(Premises {
+            has_reliable_links: declared.reliable_links,
+            has_atomic_sends: declared.atomic_sends,
+            has_retransmission: false,
+        }));
         add(Declaration::Tasks);
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);
@@ -329,6 +334,9 @@ impl Behaviour for Dynamic {
                     add(Declaration::Connection(one, other));
                 }
                 for (server, client) in [(one, other), (other, one)] {
+                    if declared.answers(self.members[server].0, self.members[client].0) {
+                        add(Declaration::Answers { server, client });
+                    }
                     if declared.serves(self.members[server].0, self.members[client].0) {
                         add(Declaration::Server { server, client });
                         add(Declaration::Strands { server, client, most: declared.stranded_max(role, peer_role) });

@@ -331,7 +331,7 @@ impl<P: Protocol> Entry for [P; 0] {
 
 impl<P: Protocol> CheckAdvice for [P; 0] {
     fn defaults(&self, _: &Instance) -> Defaults {
-        Defaults::of_protocol(P::TIME, P::AWAITED.is_some(), P::GIVEN)
+        crate::model::defaults_of::<P>()
     }
 
     fn hints(&self, instance: &Instance) -> Hints {

@@ -247,6 +247,19 @@ impl Conditions {
         self.assumed_ix.clone().any(|ix| has(self.reads(ix)))
     }
 
+    /// The properties whose verdicts can depend on the facts of a step. An assumption that gets the history affects all.
+    pub(crate) fn seeing_facts(&self) -> PropertySet {
+        let gets_history = |reads: Reads| reads != Reads::Nodes;
+        if self.assumptions_read(gets_history) {
+            return PropertySet::ALL;
+        }
+
+        // A change of the history is a way out of a deadlock.
+        let is_seeing =
+            |ix: usize| self.property_reads(ix, gets_history) || self.cards[ix].kind.shows_in() == ShowsIn::Deadlock;
+        PropertySet::of(self.cards.len(), is_seeing).union(self.of_history)
+    }
+
     /// Whether anything is assumed.
     pub(crate) fn assume_any(&self) -> bool {
         !self.assumed_ix.is_empty()

@@ -245,17 +245,24 @@ impl Judge {
             return PropertySet::EMPTY;
         }
 
-        let reads_messages = |condition_ix: usize| {
-            let condition = &self.conditions.cached[condition_ix];
-            condition.info.reads == Reads::World && self.graphs().behaviour().reading_of_messages(condition.ix) >= least
-        };
-        let is_assumed = self.conditions.assumed_of_states().any(reads_messages);
-
         let cards = self.conditions.cards();
-        PropertySet::of(cards.len(), |ix| {
-            let is_of_runs = matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
-            is_assumed || !is_of_runs && self.conditions.of_property(ix).into_iter().flatten().any(reads_messages)
+        let is_assumed = self.conditions.assumed_of_states().any(|ix| self.reads_messages(ix, least));
+        let is_of_runs = |ix: usize| matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
+        self.reading_messages(least).filter(|ix| is_assumed || !is_of_runs(ix))
+    }
+
+    /// The properties that read the messages in flight, from `least` on. If an assumption does, those are all.
+    pub(crate) fn reading_messages(&self, least: MessageReading) -> PropertySet {
+        let reads = |condition_ix| self.reads_messages(condition_ix, least);
+        let is_assumed = self.conditions.assumed_of_states().any(reads);
+        PropertySet::of(self.conditions.cards().len(), |ix| {
+            is_assumed || self.conditions.of_property(ix).into_iter().flatten().any(reads)
         })
+    }
+
+    fn reads_messages(&self, condition_ix: usize, least: MessageReading) -> bool {
+        let condition = &self.conditions.cached[condition_ix];
+        condition.info.reads == Reads::World && self.graphs().behaviour().reading_of_messages(condition.ix) >= least
     }
 
     /// The name of an assumption that is broken in `state`, if one is.

@@ -24,6 +24,10 @@ struct Link {
     /// Set if the two nodes have a connection.
     notice: Option<Notice>,
     is_from_server: bool,
+    /// Whether the notice can overtake the messages before it.
+    is_overtaken: bool,
+    /// Whether those messages can arrive all the same, without any change by the protocol.
+    may_be_late: bool,
     /// How many of its requests stay in flight when the connection closes.
     stranded_max: usize,
     /// Whether the budget of duplicates applies to it.
@@ -43,7 +47,15 @@ impl Channels {
     /// origin.
     pub(super) fn new(behaviour: &dyn Behaviour, rules: &Rules, graphs: &[NodeGraph]) -> Self {
         let order = if rules.environment().network == NetworkKind::Fifo { Order::Kept } else { Order::Any };
-        let plain = Link { order, notice: None, is_from_server: false, stranded_max: 0, may_duplicate: true };
+        let plain = Link {
+            order: if rules.orders_only_connections() { Order::Any } else { order },
+            notice: None,
+            is_from_server: false,
+            is_overtaken: false,
+            may_be_late: false,
+            stranded_max: 0,
+            may_duplicate: true,
+        };
         let mut links = vec![vec![plain; graphs.len()]; graphs.len()];
 
         for (node, peer) in behaviour.outline().connections.iter().flat_map(both_ways) {
@@ -52,6 +64,14 @@ impl Channels {
                 Notice { value, message }
             });
             links[node][peer].may_duplicate = links[node][peer].notice.is_none();
+            links[node][peer].order = order;
+        }
+        for (node, peer) in
+            behaviour.outline().plain_connections().filter(|_| rules.has_all_steps()).flat_map(both_ways)
+        {
+            let answers = |server, client| behaviour.outline().answering.contains(&(server, client));
+            links[node][peer].is_overtaken = true;
+            links[node][peer].may_be_late = answers(node, peer) || !answers(peer, node);
         }
         for (node, peer) in behaviour.outline().duplicating.iter().flat_map(both_ways) {
             links[node][peer].may_duplicate = true;
@@ -65,9 +85,11 @@ impl Channels {
         }
         for &(server, client) in &behaviour.outline().servers {
             links[client][server].is_from_server = true;
+            links[client][server].is_overtaken = true;
         }
         for &(server, client, most) in &behaviour.outline().stranding {
             links[server][client].stranded_max = most;
+            links[server][client].is_overtaken = true;
         }
         Self { links }
     }
@@ -81,6 +103,16 @@ impl Channels {
 
     pub(crate) fn serves(&self, server: usize, client: usize) -> bool {
         self.links[client][server].is_from_server
+    }
+
+    /// Whether the notice from `peer` to `node` can overtake the messages before it.
+    pub(crate) fn is_overtaken(&self, node: usize, peer: usize) -> bool {
+        self.links[node][peer].is_overtaken
+    }
+
+    /// Whether the messages from `peer` to `node` are requests that outlive their connection as they are.
+    pub(crate) fn may_be_late(&self, node: usize, peer: usize) -> bool {
+        self.links[node][peer].may_be_late
     }
 
     /// How many messages from `peer` to `node` stay in flight when their connection closes.
@@ -128,6 +160,7 @@ impl Link {
         let notice = self.notice.map(|notice| behaviour.rename(Kind::Message, notice.value, images));
         self.order == other.order
             && self.is_from_server == other.is_from_server
+            && self.may_be_late == other.may_be_late
             && self.stranded_max == other.stranded_max
             && self.may_duplicate == other.may_duplicate
             && notice == other.notice.map(|notice| notice.value)

@@ -35,7 +35,7 @@ impl NodeGraphs {
 
     /// The effect of a node's start.
     pub(crate) fn start(&self, node: usize) -> Cow<'_, Effect> {
-        self.effect(node, self.unstarted(node), NodeEvent::Start)
+        self.effect(node, self.unstarted(node), self.start_event(node))
     }
 
     /// A state in which a node looks as it does in this one, and takes no step.

@@ -1,5 +1,6 @@
 //! The graph of one node, as far as it is known.
 
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
 use quorate_system::store::memo::PairMemo;
@@ -34,6 +35,8 @@ pub(super) struct NodeGraph {
     pub(super) crashes: Interner<Box<[Crash]>>,
     /// (state, event) -> whether a crash may come before the first effect of the step.
     pub(super) interruptible: PairMemo,
+    /// The messages of its first start by their numbers in the behaviour, each with the storage when it is sent.
+    pub(super) first_sends: OnceLock<Box<[(u32, Option<u32>)]>>,
     /// (actor state of the sender, message) -> whether the sender retransmits it.
     pub(super) retransmitted: PairMemo,
     /// The messages ever sent to the node.

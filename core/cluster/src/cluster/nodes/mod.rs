@@ -23,7 +23,8 @@
 //! |---|---|
 //! | `state`, `event`, `graph` | the states, the events, and the tables of one node |
 //! | `calls`, `commands`, `effects` | running a handler; applying its commands; numbering and caching the result |
-//! | `disk`, `interrupted` | what a crash leaves of the storage, and of a step |
+//! | `disk`, `parts`, `interrupted`, `starts` | what a crash leaves of the storage, of a step, and of a first start |
+//! | `patterns` | what the handlers have done that a withheld step could change |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
 //! | `declared`, `queries` | renaming, and the protocol's other declarations |
@@ -40,10 +41,13 @@ mod event;
 mod graph;
 mod interrupted;
 mod journal;
+mod parts;
+mod patterns;
 mod progress;
 mod queries;
 mod saved;
 mod sessions;
+mod starts;
 mod state;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -67,10 +71,12 @@ use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
 use self::journal::Journal;
 pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
+pub(crate) use self::patterns::Pattern;
 pub(crate) use self::progress::is_progress;
 use self::queries::Queries;
 pub(crate) use self::queries::Query;
 pub(crate) use self::saved::{restore_lists, restore_pairs, save_lists, save_pairs};
+use self::starts::CrashedStart;
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
@@ -111,10 +117,10 @@ pub(crate) struct NodeGraphs {
     repeats: Repeats,
     /// Whether any handler has failed.
     failed: AtomicBool,
-    /// Whether a handler has had a late save that no crash of this system precedes.
-    has_late_save: AtomicBool,
-    /// The first node that may crash, and whose first start has a late save.
-    late_start: OnceLock<usize>,
+    /// The bits of the patterns that calls have had.
+    patterns: AtomicU32,
+    /// The sets of crashes within first starts, once they are known.
+    crashed_starts: OnceLock<Option<Vec<Vec<CrashedStart>>>>,
     /// Whether a handler has ignored a message.
     has_ignored: AtomicBool,
     /// Whether the tables come from a checkpoint.
@@ -152,8 +158,8 @@ impl NodeGraphs {
             calls: AtomicU64::new(0),
             repeats: Repeats::default(),
             failed: AtomicBool::new(false),
-            has_late_save: AtomicBool::new(false),
-            late_start: OnceLock::new(),
+            patterns: AtomicU32::new(0),
+            crashed_starts: OnceLock::new(),
             has_ignored: AtomicBool::new(false),
             is_restored: AtomicBool::new(false),
             has_failed_history: AtomicBool::new(false),

@@ -126,7 +126,7 @@ impl NodeGraphs {
             save_lists(&graph.bundles, out);
             after(node, out);
             graph.save_effects(out);
-            if self.rules.interrupts_steps() {
+            if self.rules.environment().interrupts_steps() {
                 save_pairs(&graph.interrupted, out);
             }
             put_sums(graph.states.all(), |state| self.sum_of_state(state), out);
@@ -150,7 +150,7 @@ impl NodeGraphs {
             restore_lists(&graph.bundles, &mut reader)?;
             after(node, &mut reader)?;
             graph.restore_effects(&mut reader)?;
-            if self.rules.interrupts_steps() {
+            if self.rules.environment().interrupts_steps() {
                 restore_pairs(&graph.interrupted, &mut reader, |code| NodeEvent::from_code(code).is_some())?;
             }
             let [state_sums, message_sums] = [reader.list()?, reader.list()?];

@@ -7,7 +7,8 @@ use quorate_system::system::Word;
 use rustc_hash::FxBuildHasher;
 
 use super::Orbits;
-use crate::cluster::rules::{IDENTITY, Inbox, NODES_MAX, WHOLE, WORDS_MAX, left_of, message_of, with_message};
+use super::rank::ranked;
+use crate::cluster::rules::{IDENTITY, Inbox, NODES_MAX, WHOLE, WORDS_MAX, message_of, renumbered};
 
 /// An image that was not needed yet.
 const UNKNOWN: u32 = u32::MAX;
@@ -56,7 +57,7 @@ impl<'a> Orbits<'a> {
         let state = self.graphs.image_of_state(self.group, node, self.words.state_number(node, word), permutation);
         let flight = |flight: &u32| {
             let message = self.graphs.image_of_message(self.group, node, message_of(*flight), permutation);
-            with_message(message, left_of(*flight))
+            renumbered(*flight, message)
         };
         let flights: Vec<u32> = self.words.inbox(node, word).iter().map(flight).collect();
         let image = self.group.image_of_node(node, permutation);
@@ -86,7 +87,7 @@ impl<'a> Orbits<'a> {
                         self.rank_of_message(first, self.graphs.image_of_message(self.group, node, message, ix))
                     })
                 });
-                with_message(class, left_of(*flight))
+                ranked(*flight, class)
             };
             let mut classes: Vec<u32> = self.words.inbox(node, word).iter().map(class_of).collect();
             classes.sort_unstable();

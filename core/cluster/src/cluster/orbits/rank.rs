@@ -10,7 +10,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::Orbits;
 use crate::behaviour::Kind;
-use crate::cluster::rules::{Flights, left_of, message_of, with_message};
+use crate::cluster::rules::{Flights, left_of, message_of};
 
 impl Orbits<'_> {
     pub(super) fn rank_of_state(&self, node: usize, state: u32) -> u32 {
@@ -26,7 +26,7 @@ impl Orbits<'_> {
         if self.orders_by_number() {
             return message;
         }
-        let digest = || message_of(self.graphs.sum_of_value(Kind::Message, self.graphs.message(node, message).message));
+        let digest = || self.graphs.sum_of_value(Kind::Message, self.graphs.message(node, message).message) >> u8::BITS;
         *self.tables.nodes[node].message_digests.get_or_set(message as usize, digest)
     }
 
@@ -40,7 +40,7 @@ impl Orbits<'_> {
             return *self.tables.history_digests.get_or_set(word as usize, digest);
         }
         *self.tables.nodes[at].digests.get_or_set(word as usize, || {
-            let rank = |flight: &u32| with_message(self.rank_of_message(at, message_of(*flight)), left_of(*flight));
+            let rank = |flight: &u32| ranked(*flight, self.rank_of_message(at, message_of(*flight)));
             let mut flights: Flights = self.words.inbox(at, word).iter().map(rank).collect();
             if !self.rules.is_all_in_order() {
                 flights.sort_unstable();
@@ -48,4 +48,9 @@ impl Orbits<'_> {
             FxBuildHasher.hash_one((self.rank_of_state(at, self.words.state_number(at, word)), flights)) as u32
         })
     }
+}
+
+/// A flight with a rank of 24 bits in the place of its message. Checkpoints under symmetry depend on this form.
+pub(super) fn ranked(flight: u32, rank: u32) -> u32 {
+    rank << u8::BITS | u32::from(left_of(flight))
 }

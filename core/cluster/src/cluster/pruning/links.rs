@@ -11,7 +11,7 @@ use quorate_system::system::{PruningGuess, PruningRule, Word};
 use super::calls::Calls;
 use super::pruner::{AbandonedIx, Inboxes, LinkInbox, Pruner};
 use crate::behaviour::{AbandonedCalls, CallMessage, Input, Mark};
-use crate::cluster::rules::{Flights, left_of, message_of, with_message};
+use crate::cluster::rules::{Flights, message_of, renumbered};
 use crate::cluster::words::Words;
 
 /// More orphans between two nodes suggest an endless loop.
@@ -166,7 +166,7 @@ fn edit_inbox(
     for &flight in before {
         let message = message_of(flight);
         let edited = if words.graphs().sender(receiver, message) == sender { edit(message) } else { Some(message) };
-        after.extend(edited.map(|edited| with_message(edited, left_of(flight))));
+        after.extend(edited.map(|edited| renumbered(flight, edited)));
     }
 
     if after[..] == *before { inbox } else { words.number_flights(receiver, after.to_vec()) }

@@ -17,6 +17,9 @@
 //! A *flight* is one copy of a message: its number, and in the lowest byte what it has *left*. That counts down with
 //! each tick. With a delay of 1 to 3 ticks it starts at 3, may arrive from 2 on, and must arrive at 0. So sorting
 //! flights puts the copies of a message together, the oldest first.
+//!
+//! A *late* flight is a request that has outlived its connection. It has left its channel, so all of those are at the
+//! end of the list, and each of them is a head.
 
 use quorate_system::sort::Arrange;
 use smallvec::SmallVec;
@@ -47,9 +50,32 @@ const OWED: u8 = 1;
 /// does not count down.
 const INDEFINITE: u8 = u8::MAX;
 
+/// The highest bit of a flight, which is set if it is late.
+const LATE: u32 = 1 << 31;
+
 /// The message of a flight.
 pub(crate) fn message_of(flight: u32) -> u32 {
-    flight >> LEFT_BITS
+    (flight & !LATE) >> LEFT_BITS
+}
+
+/// Whether a flight has outlived its connection.
+pub(crate) fn is_late(flight: u32) -> bool {
+    flight & LATE != 0
+}
+
+/// The same flight, once the notice of its connection has overtaken it.
+pub(crate) fn as_late(flight: u32) -> u32 {
+    flight | LATE
+}
+
+/// The same flight with another number of its message.
+pub(crate) fn renumbered(flight: u32, message: u32) -> u32 {
+    with_message(message, left_of(flight)) | flight & LATE
+}
+
+/// The same flight with so much left.
+fn with_left(flight: u32, left: u8) -> u32 {
+    flight & !u32::from(u8::MAX) | u32::from(left)
 }
 
 /// What a flight has left: its ticks, and whether it has to arrive.
@@ -60,9 +86,9 @@ pub(crate) fn left_of(flight: u32) -> u8 {
 /// A flight of a message with `left` ticks remaining.
 ///
 /// # Panics
-/// If a node has 2^24 or more distinct messages.
+/// If a node has 2^23 or more distinct messages.
 pub(crate) fn with_message(message: u32, left: u8) -> u32 {
-    assert!(message < 1 << (u32::BITS - LEFT_BITS), "fewer than 2^24 distinct messages to one node");
+    assert!(message < LATE >> LEFT_BITS, "fewer than 2^23 distinct messages to one node");
     message << LEFT_BITS | u32::from(left)
 }
 
@@ -103,6 +129,12 @@ pub(crate) enum Order {
 }
 
 impl Channel {
+    /// The channel of a flight. `channel` gives that of a message.
+    #[inline]
+    pub(crate) fn of(flight: u32, channel: impl Fn(u32) -> Self) -> Self {
+        if is_late(flight) { Self { sender: usize::MAX, order: Order::Any } } else { channel(message_of(flight)) }
+    }
+
     /// Whether two neighbours in an inbox may arrive in either order.
     pub(crate) fn commutes_with(self, other: Self) -> bool {
         self == other && self.order == Order::Any
@@ -174,7 +206,7 @@ impl InboxRules {
     /// A flight that need not arrive for so many ticks, on a network that does not duplicate.
     pub(crate) fn postponed(flight: u32, ticks: u32) -> u32 {
         let left = u8::try_from(ticks).unwrap_or(INDEFINITE);
-        with_message(message_of(flight), left.max(left_of(flight)))
+        with_left(flight, left.max(left_of(flight)))
     }
 
     /// Whether a tick brings a flight closer to its deadline.
@@ -185,7 +217,7 @@ impl InboxRules {
     /// Adds a message that is sent now, and keeps the inbox canonical. `channel` gives the channel of a message.
     ///
     /// # Panics
-    /// If a node has 2^24 or more distinct messages.
+    /// If a node has 2^23 or more distinct messages.
     pub(crate) fn add(self, inbox: &mut Flights, message: u32, channel: impl Fn(u32) -> Channel) {
         let flight = with_message(message, self.first_left());
         match self.kind {
@@ -223,9 +255,9 @@ impl InboxRules {
         if self.has_channels {
             // This sort is stable, so each sender's messages keep their order. Only the stretches that may arrive in
             // any order are sorted further.
-            flights.arrange_by_key(|flight| channel(message_of(*flight)).sender);
-            for stretch in
-                flights.chunk_by_mut(|one, other| channel(message_of(*one)).commutes_with(channel(message_of(*other))))
+            flights.arrange_by_key(|flight| Channel::of(*flight, &channel).sender);
+            for stretch in flights
+                .chunk_by_mut(|one, other| Channel::of(*one, &channel).commutes_with(Channel::of(*other, &channel)))
             {
                 stretch.sort_unstable();
             }
@@ -249,8 +281,7 @@ impl InboxRules {
         }
 
         // Taking the oldest of equal messages first loses no behaviour.
-        let message = message_of(inbox[place]);
-        if message == message_of(inbox[place - 1]) {
+        if with_left(inbox[place], 0) == with_left(inbox[place - 1], 0) {
             return false;
         }
         if !self.has_channels {
@@ -258,8 +289,8 @@ impl InboxRules {
         }
 
         // It must be able to overtake all earlier messages of its sender, which are directly before it.
-        let own = channel(message);
-        let earlier = inbox[..place].iter().rev().map(|flight| channel(message_of(*flight)));
+        let own = Channel::of(inbox[place], channel);
+        let earlier = inbox[..place].iter().rev().map(|flight| Channel::of(*flight, channel));
         earlier.take_while(|other| other.sender == own.sender).all(|other| own.commutes_with(other))
     }
 
@@ -269,11 +300,11 @@ impl InboxRules {
         self.heads(inbox, channel).filter(move |place| self.may_arrive(inbox[*place]))
     }
 
-    /// The messages that must arrive before time passes.
+    /// The flights that must arrive before time passes.
     pub(crate) fn due(self, inbox: &[u32], channel: impl Fn(u32) -> Channel) -> Vec<u32> {
         let heads = self.delay.at_most.map(|_| self.heads(inbox, channel));
         let flights = heads.into_iter().flatten().map(|place| inbox[place]);
-        flights.filter(|flight| left_of(*flight) == 0).map(message_of).collect()
+        flights.filter(|flight| left_of(*flight) == 0).collect()
     }
 
     /// The inbox without the message at `place`.
@@ -292,10 +323,8 @@ impl InboxRules {
 
     /// Restarts the delay of the messages that satisfy `waited`.
     pub(crate) fn delayed_again(self, inbox: &[u32], waited: impl Fn(u32) -> bool) -> Inbox {
-        let flights = inbox.iter().map(|&flight| {
-            let message = message_of(flight);
-            if waited(message) { with_message(message, self.first_left()) } else { flight }
-        });
+        let again = |flight| if waited(message_of(flight)) { with_left(flight, self.first_left()) } else { flight };
+        let flights = inbox.iter().copied().map(again);
         self.without_repeats(flights.collect())
     }
 
@@ -320,7 +349,7 @@ impl InboxRules {
 #[inline]
 fn add_to_channel(inbox: &mut Flights, flight: u32, channel: impl Fn(u32) -> Channel) {
     let own = channel(message_of(flight));
-    let mut at = inbox.partition_point(|&other| channel(message_of(other)).sender <= own.sender);
+    let mut at = inbox.partition_point(|&other| Channel::of(other, &channel).sender <= own.sender);
     while at > 0 && inbox[at - 1] > flight && own.commutes_with(channel(message_of(inbox[at - 1]))) {
         at -= 1;
     }
@@ -383,6 +412,17 @@ mod tests {
         assert!(deliverable(NetworkKind::Fifo, &[]).is_empty());
     }
 
+    #[test]
+    fn a_late_flight_blocks_nothing_and_waits_for_nothing() {
+        let rules = rules(NetworkKind::Fifo);
+        let [three, one, twelve] = [3, 1, 12].map(|message| with_message(message, 0));
+
+        let mut inbox = Flights::from(&*rules.in_order(vec![as_late(three), twelve, as_late(one), three], sender));
+        rules.add(&mut inbox, 1, sender);
+        assert_eq!(inbox[..], [three, one, twelve, as_late(one), as_late(three)]);
+        assert_eq!(Vec::from_iter(rules.deliverable(&inbox, sender)), [0, 2, 3, 4]);
+    }
+
     /// Bounds 1 to 2: a message is ripe after one tick and due after two; of equal messages the oldest goes first.
     #[test]
     fn messages_become_deliverable_and_then_due() {
@@ -400,7 +440,7 @@ mod tests {
             assert_eq!((ripe(&inbox), rules.due(&inbox, sender)), (vec![0], vec![]));
             rules.add(&mut inbox, 3, sender);
             let inbox = rules.aged(&inbox);
-            assert_eq!((inbox.len(), rules.due(&inbox, sender)), (2, vec![3]));
+            assert_eq!((inbox.len(), rules.due(&inbox, sender)), (2, flights(&[3])));
             let inbox = InboxRules::without(&inbox, 0);
             assert_eq!((inbox.len(), left_of(inbox[0]), rules.due(&inbox, sender)), (1, 1, vec![]));
         }

@@ -8,6 +8,7 @@
 //! |---|---|---|
 //! | `targets` | which nodes may a fault hit? | `crashing` is `[true, false, false]` |
 //! | `faults` | where does a state keep its budgets? | after three nodes and the history: 2 losses in word 4, and 1 crash in word 5 |
+//! | `crashes` | what may a crash do? | in the first system of a check, it comes between steps and loses no message |
 //! | `inbox` | which messages can arrive next? | on an unordered network, each distinct one |
 //! | `split`, `links` | which partitions are there? | none |
 //! | `clock` | when can a timer fire? | without timed mode, at any moment |
@@ -15,6 +16,7 @@
 //! | `edition` | which rules of an earlier version apply? | none, unless a stored file needs them |
 
 mod clock;
+mod crashes;
 mod edition;
 mod faults;
 mod group;
@@ -28,18 +30,20 @@ use quorate_system::system::{Pruning, Word};
 use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::clock::{Passing, Span, at_gain, at_loss, at_tick, shown};
+pub(crate) use self::crashes::{CrashRules, Points};
 pub(crate) use self::edition::{EditionRules, may_differ_from_next_edition};
 pub(crate) use self::faults::{Cost, Layout, Within};
 pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
 pub(crate) use self::inbox::{
-    Channel, Flights, Inbox, InboxRules, Order, copy_count, left_of, message_of, most_copies, with_message,
+    Channel, Flights, Inbox, InboxRules, Order, as_late, copy_count, is_late, left_of, message_of, most_copies,
+    renumbered, with_message,
 };
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
 use crate::behaviour::{Mark, Outline};
 use crate::error::BuildError;
-use crate::model::{Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Topology, WithinSteps};
+use crate::model::{Breadth, Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Topology};
 
 /// By node: messages by their numbers in the behaviour.
 pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
@@ -84,6 +88,8 @@ impl Merged {
 pub(crate) struct Rules {
     environment: Environment,
     edition: EditionRules,
+    crashes: CrashRules,
+    real_crashes: CrashRules,
     inbox: InboxRules,
     targets: Targets,
     splits: Splits,
@@ -134,6 +140,8 @@ impl Rules {
         Ok(Self {
             environment: environment.clone(),
             edition,
+            crashes: CrashRules::new(outline, &environment.crashes, environment.interpretation.breadth),
+            real_crashes: CrashRules::new(outline, &environment.crashes, Breadth::All),
             inbox,
             targets,
             splits,
@@ -237,7 +245,23 @@ impl Rules {
 
     /// Whether all messages keep their order on their channels.
     pub(crate) fn is_all_in_order(&self) -> bool {
-        self.environment.network == NetworkKind::Fifo && !self.has_pools
+        self.environment.network == NetworkKind::Fifo && !self.has_pools && !self.orders_only_connections()
+    }
+
+    /// Whether the messages between nodes without a connection keep no order, although the network is FIFO.
+    pub(crate) fn orders_only_connections(&self) -> bool {
+        self.environment.orders_only_connections && self.has_all_steps()
+    }
+
+    /// Whether the system withholds no step.
+    pub(crate) fn has_all_steps(&self) -> bool {
+        self.environment.interpretation.breadth == Breadth::All
+    }
+
+    /// Whether a fault may close the connection between two nodes.
+    pub(crate) fn may_close(&self, ends: [usize; 2]) -> bool {
+        let is_hit = |node: &usize| self.targets.crashing[*node] || self.targets.lossy[*node];
+        self.environment.partitions.total.allows_any() || ends.iter().any(is_hit)
     }
 
     pub(crate) fn has_connections(&self) -> bool {
@@ -273,23 +297,19 @@ impl Rules {
         self.has_slots
     }
 
-    pub(crate) fn within_steps(&self) -> WithinSteps {
-        self.environment.crashes.within_steps
+    /// What a crash does in this system.
+    pub(crate) fn crashes(&self) -> CrashRules {
+        self.crashes
     }
 
-    /// Whether some crash may come within a step.
-    pub(crate) fn interrupts_steps(&self) -> bool {
-        self.environment.interrupts_steps()
-    }
-
-    /// Whether the node may crash before a late save, although that is no step of this system.
-    pub(crate) fn withholds_interruptions(&self, node: usize) -> bool {
-        self.targets.crashing[node] && self.within_steps() == WithinSteps::LateSaves && !self.interrupts_steps()
+    /// What a crash does in the system that has all steps.
+    pub(crate) fn real_crashes(&self) -> CrashRules {
+        self.real_crashes
     }
 
     /// Whether the node may crash within a step.
     pub(crate) fn may_interrupt(&self, node: usize) -> bool {
-        self.interrupts_steps() && self.targets.crashing[node]
+        self.crashes.points != Points::None && self.targets.crashing[node]
     }
 
     /// The ticks after which a paused node must resume. `None` if a pause can last forever.

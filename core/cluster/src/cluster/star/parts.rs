@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 use crate::behaviour::Reads;
 use crate::cluster::judge::Judge;
 use crate::cluster::pruning::{AbandonedIx, Inboxes, NoticedLosses, Pruner};
-use crate::cluster::rules::{left_of, message_of, with_message};
+use crate::cluster::rules::{message_of, renumbered};
 use crate::cluster::words::Words;
 
 /// More than any step takes of a budget.
@@ -332,7 +332,7 @@ impl<'a> Parts<'a> {
 
     fn inbox_under(&self, images: &[u8], node: usize, inbox: u32) -> u32 {
         let graphs = self.words.graphs();
-        let image = |it: &u32| with_message(graphs.message_under(images, node, message_of(*it)), left_of(*it));
+        let image = |it: &u32| renumbered(*it, graphs.message_under(images, node, message_of(*it)));
         self.words
             .number_flights(images[node].into(), self.words.numbered_inbox(node, inbox).iter().map(image).collect())
     }

@@ -370,6 +370,6 @@ fn is_ordinary(step: &Move<'_>) -> bool {
     match step.delivery {
         Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
         Delivery::Again => true,
-        Delivery::Ignored | Delivery::Voluntary => false,
+        Delivery::Ignored | Delivery::Voluntary | Delivery::Unheard | Delivery::Unsent => false,
     }
 }

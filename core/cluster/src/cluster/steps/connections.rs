@@ -10,18 +10,20 @@
 //! | the client takes the answer, and sends on the closed connection | notice | |
 //! | it takes the notice, and sends on a new connection | | third request |
 //!
-//! A protocol may declare that one end *serves* the other. While the server is down, it *refuses* each request with
-//! another notice. It may also declare that the requests in flight outlive their connection. They are then *stranded*:
+//! The notice can also overtake the messages before it. An answer is then lost. A request outlives its connection:
 //!
 //! | step | the server's inbox |
 //! |---|---|
-//! | the connection is reset while a write is in flight | stranded write, notice |
+//! | the connection is reset while a write is in flight | *stranded* write, notice |
 //! | the client sends a read on its next connection | stranded write, notice, read |
-//! | either the stranded write arrives, which has no effect | notice, read |
-//! | or the notice overtakes it. It can now arrive after the read | late write, read |
+//! | either the stranded write arrives, and its answer is discarded | notice, read |
+//! | or the notice overtakes it. It can now arrive after the read, or be lost | read, *late* write |
 //!
-//! The protocol says what a message becomes at each of those two changes. A late write has no name, and is no part of the
-//! server's state, so it costs the decoupled search no branch until it takes effect.
+//! A late write is no part of the server's state, so it costs the decoupled search no branch until it takes effect. A store
+//! in another process knows its sessions, and says itself what a message becomes at each of those two changes.
+//!
+//! Such a protocol may also declare that one end *serves* the other. While the server is down, it *refuses* each request with
+//! another notice.
 //!
 //! A `word` numbers a node's state and inbox. That of the stepping node is the one *before* its step, and `nodes` has
 //! the words after it so far. A `place` is an index into an inbox, which has each sender's messages together and in
@@ -33,7 +35,7 @@ use super::moves::Move;
 use super::repeats::remove_replaced;
 use crate::behaviour::Kind;
 use crate::cluster::nodes::NodeGraphs;
-use crate::cluster::rules::{Flights, message_of};
+use crate::cluster::rules::{Flights, is_late, message_of};
 use crate::cluster::words::{Words, after_swallowed_request};
 
 /// The connections of a cluster. Its methods edit the words of all nodes, indexed by node.
@@ -53,8 +55,7 @@ impl<'a> Connections<'a> {
     /// Whichever comes first, the restart or the delivery of the notice, removes the other's part.
     pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, split: Word, nodes: &mut [Word]) {
         if let Some(place) = step.place() {
-            self.take_notice(node, self.words.inbox(node, word), place, nodes);
-            self.overtake_stranded(node, self.words.inbox(node, word), place, nodes);
+            self.take_notice(node, word, place, nodes);
         } else if step.kind == StepKind::Restart {
             self.withdraw_refusals(node, word, nodes);
         }
@@ -95,15 +96,11 @@ impl<'a> Connections<'a> {
         }
     }
 
-    /// The places of the notices that can overtake the messages before them. That of a server does if it dies before it has
-    /// sent its answers. That of a client can overtake stranded requests.
+    /// The places of the notices that can overtake the messages before them. Those are then lost or late.
     pub(super) fn overtaking_notices(&self, node: usize, inbox: &[u32]) -> impl Iterator<Item = usize> {
-        let outline = self.graphs.behaviour().outline();
-        let servers = outline.servers.iter().filter(move |(_, client)| *client == node).map(|(server, _)| *server);
-        let clients =
-            outline.stranding.iter().filter(move |(server, ..)| *server == node).map(|(_, client, _)| *client);
+        let peer_count = if self.words.rules().has_connections() { self.words.rules().node_count() } else { 0 };
 
-        servers.chain(clients).filter_map(move |peer| {
+        (0..peer_count).filter(move |peer| self.graphs.channels().is_overtaken(node, *peer)).filter_map(move |peer| {
             let notice = self.graphs.channels().notice(node, peer)?;
             let place = inbox.iter().position(|flight| message_of(*flight) == notice)?;
 
@@ -113,53 +110,65 @@ impl<'a> Connections<'a> {
         })
     }
 
-    /// If the message at `place` is a server's notice, loses the answers before it and the requests that it refuses.
-    fn take_notice(&self, node: usize, inbox: &[u32], place: usize, nodes: &mut [Word]) {
-        let server = self.sender(node, inbox[place]);
-        if !self.graphs.channels().serves(server, node) || !self.graphs.is_notice(node, message_of(inbox[place])) {
+    /// If the message at `place` is a notice, applies what it does to other messages.
+    fn take_notice(&self, node: usize, word: Word, place: usize, nodes: &mut [Word]) {
+        let flight = self.words.inbox(node, word)[place];
+        if !self.graphs.is_notice(node, message_of(flight)) {
             return;
         }
 
-        // The step has removed the notice, which has moved none of the messages before it.
-        let rest = self.words.inbox(node, nodes[node]).iter().enumerate();
-        let rest = rest
-            .filter(|(at, flight)| *at >= place || self.sender(node, **flight) != server)
-            .map(|(_, flight)| *flight);
-        nodes[node] = self.words.intern(node, self.words.state_number(node, nodes[node]), rest.collect());
+        let peer = self.sender(node, flight);
+        self.overtake(node, word, place, nodes);
 
-        if self.words.state(server, nodes[server]).is_down() {
-            nodes[server] = self.without_messages_of(server, nodes[server], node);
+        // The notice of a server that is down refuses the requests that wait for it.
+        if self.graphs.channels().serves(peer, node) && self.words.state(peer, nodes[peer]).is_down() {
+            nodes[peer] = self.without_messages_of(peer, nodes[peer], node);
         }
     }
 
-    /// If the message at `place` is a client's notice, makes the stranded requests before it late ones.
-    fn overtake_stranded(&self, node: usize, inbox: &[u32], place: usize, nodes: &mut [Word]) {
-        let client = self.sender(node, inbox[place]);
-        let may_strand = self.graphs.channels().stranded_max(node, client) > 0;
-        if !may_strand || !self.graphs.is_notice(node, message_of(inbox[place])) {
-            return;
-        }
+    /// Loses the answers before the notice at `place`, and makes the requests before it late ones.
+    fn overtake(&self, node: usize, word: Word, place: usize, nodes: &mut [Word]) {
+        let channels = self.graphs.channels();
+        let peer = self.sender(node, self.words.inbox(node, word)[place]);
 
         // The step has removed the notice, which has moved none of the messages before it.
-        let mut rest = Flights::new();
-        let mut late = Vec::new();
+        let mut rest = Vec::new();
+        let mut overtaken = Vec::new();
         for (at, &flight) in self.words.inbox(node, nodes[node]).iter().enumerate() {
-            if at < place && self.sender(node, flight) == client {
-                late.extend(self.graphs.corrupted(node, message_of(flight)));
-            } else {
-                rest.push(flight);
-            }
+            if at < place && self.sender(node, flight) == peer { &mut overtaken } else { &mut rest }.push(flight);
         }
-        nodes[node] = self.with_messages(node, nodes[node], rest, late);
+        if overtaken.is_empty() {
+            return;
+        }
+
+        let mut replaced = Vec::new();
+        if channels.may_be_late(node, peer) {
+            rest.extend(self.words.late_requests(node, self.words.state_number(node, word), &overtaken));
+        } else if channels.stranded_max(node, peer) > 0 {
+            replaced.extend(overtaken.iter().flat_map(|flight| self.graphs.corrupted(node, message_of(*flight))));
+        }
+        let rest = self.words.rules().inbox().in_order(rest, |message| self.graphs.channel(node, message));
+        nodes[node] = self.with_messages(node, nodes[node], Flights::from(&rest[..]), replaced);
     }
 
-    /// Whether what a step of `node` sends to `peer` is discarded, because a notice from `peer` is on its way.
+    /// Whether the flight at `place` is a request whose connection has closed. It has left its sender, so no partition stops it.
+    pub(super) fn has_outlived(&self, node: usize, inbox: &[u32], place: usize) -> bool {
+        let peer = self.sender(node, inbox[place]);
+        let is_notice = |flight: &u32| Some(message_of(*flight)) == self.graphs.channels().notice(node, peer);
+        self.graphs.channels().may_be_late(node, peer)
+            && (is_late(inbox[place]) || inbox[place..].iter().any(is_notice))
+    }
+
+    /// Whether what a step of `node` sends to `peer` is discarded: a notice from `peer` is on its way, or the step takes a late
+    /// request of it.
     ///
     /// The step that takes the notice already sends on the next connection.
     fn is_closed(&self, node: usize, word: Word, step: &Move<'_>, peer: usize) -> bool {
         let notice = self.graphs.channels().notice(node, peer);
-        let mut flights = self.words.inbox(node, word).iter().enumerate();
-        flights.any(|(place, flight)| Some(message_of(*flight)) == notice && Some(place) != step.place())
+        self.words.inbox(node, word).iter().enumerate().any(|(place, flight)| match Some(place) == step.place() {
+            true => is_late(*flight) && self.sender(node, *flight) == peer,
+            false => Some(message_of(*flight)) == notice,
+        })
     }
 
     /// The sender of an entry in the inbox of `node`.
@@ -175,7 +184,7 @@ impl<'a> Connections<'a> {
     /// Whether the inbox has a message of `peer` other than its notice.
     fn has_request_of(&self, node: usize, word: Word, peer: usize) -> bool {
         let mut of_peer = self.words.inbox(node, word).iter().filter(|flight| self.sender(node, **flight) == peer);
-        of_peer.any(|flight| !self.graphs.is_notice(node, message_of(*flight)))
+        of_peer.any(|flight| !is_late(*flight) && !self.graphs.is_notice(node, message_of(*flight)))
     }
 
     /// Closes the connections that a step of `node` from this word breaks.
@@ -186,14 +195,14 @@ impl<'a> Connections<'a> {
             let sender = self.graphs.sender(node, self.words.message_at(node, word, step.number as usize));
             if channels.are_connected(node, sender) {
                 // The lost request may be stranded too, so it is taken from the word before the step.
-                if channels.stranded_max(node, sender) > 0 {
+                if channels.stranded_max(node, sender) > 0 || channels.may_be_late(node, sender) {
                     nodes[node] =
                         self.words.word(node, self.words.state_number(node, nodes[node]), self.inbox(node, word));
                 }
                 self.reset(node, sender, nodes);
             }
         } else if step.kind.is_crash() {
-            // What the node has sent still arrives, before the notice. What was on its way to the node is lost.
+            // What the node has sent stays in flight, before the notice. What was on its way to the node is lost.
             for peer in (0..nodes.len()).filter(|peer| channels.are_connected(node, *peer)) {
                 nodes[node] = self.without_messages_of(node, nodes[node], peer);
                 if channels.stranded_max(peer, node) > 0 {
@@ -231,6 +240,10 @@ impl<'a> Connections<'a> {
     ///
     /// Beyond the most that may stay, one further message lets the server name that bound. It is what the notice becomes.
     fn with_stranded_only(&self, node: usize, word: Word, peer: usize) -> Word {
+        if self.graphs.channels().may_be_late(node, peer) {
+            return word;
+        }
+
         let rest = self.without_messages_of(node, word, peer);
         let most = self.graphs.channels().stranded_max(node, peer);
         let Some(notice) = self.graphs.channels().notice(node, peer).filter(|_| most > 0) else { return rest };
@@ -281,7 +294,8 @@ impl<'a> Connections<'a> {
 
         // Two notices in a row are one, or repeated faults would fill the inbox without end.
         let mut flights = Flights::from(self.words.inbox(node, word));
-        let last = flights.iter().map(|flight| message_of(*flight)).rfind(|it| self.graphs.sender(node, *it) == peer);
+        let last =
+            flights.iter().rfind(|it| !is_late(**it) && self.sender(node, **it) == peer).map(|it| message_of(*it));
         if last != Some(notice) {
             self.words.rules().inbox().add(&mut flights, notice, |message| self.graphs.channel(node, message));
         }

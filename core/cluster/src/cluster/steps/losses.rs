@@ -15,13 +15,18 @@
 
 use quorate_system::system::{StepKind, Successors, Word};
 
-use super::{Move, Steps};
+use super::{Delivery, Move, Steps};
 use crate::cluster::rules::WHOLE;
 use crate::model::{InFlightAcrossSides, InFlightAtCrash};
 
 /// Whether a step of `node` out of `state` removes a message that has not arrived, or sends one that cannot arrive.
 pub(super) fn step_loses_message(steps: &Steps, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
-    step.kind == StepKind::Drop
+    let may_resend = steps.rules().environment().crashes.restart;
+    let is_drop = step.kind == StepKind::Drop && (step.delivery == Delivery::Plain || may_resend);
+    let may_keep_back = step.within.is_some() && steps.rules().crashes().loses_first_sends && may_resend;
+
+    is_drop
+        || may_keep_back
         || empties_inbox(steps, node, step, state)
         || step.sends().any(|(receiver, _)| is_lost_at_once(steps, node, receiver, state))
 }

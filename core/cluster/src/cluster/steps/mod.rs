@@ -23,6 +23,7 @@
 //! | `connections`, `repeats` | steps that remove messages at other nodes |
 //! | `timeouts`, `answers`, `wait_outcomes`, `known_waits` | whether a timer that waits for an answer fires for free |
 //! | `wait_cycles` | whether a node repeats calls under one deadline |
+//! | `free_losses` | the losses that follow from a crash or a closed connection |
 //! | `losses` | the losses that the assumption about resends excludes |
 //! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
 //! | `bare`, `held` | the steps for one message at a time |
@@ -32,6 +33,7 @@ mod answers;
 mod bare;
 mod batch;
 mod connections;
+mod free_losses;
 mod global;
 mod held;
 mod known_waits;

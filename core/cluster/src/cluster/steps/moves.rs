@@ -39,7 +39,7 @@ pub(crate) struct Moves {
     row: SmallVec<AtomicU32, 64>,
 }
 
-/// Distinguishes special cases of a delivery or a timeout.
+/// Distinguishes special cases of a delivery, a loss or a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Delivery {
     Plain,
@@ -49,6 +49,10 @@ pub(crate) enum Delivery {
     Again,
     /// A timer that never has to fire.
     Voluntary,
+    /// The loss of a message whose receiver is down, or whose connection has closed. It needs no budget.
+    Unheard,
+    /// The loss of a message that a crash has kept from being sent. It needs no budget either.
+    Unsent,
 }
 
 /// One step of one node, independent of the other nodes.
@@ -101,6 +105,8 @@ const WITHIN_AGAIN: u32 = 1 << 8;
 const WITHIN_HAS_PLACE: u32 = 1 << 9;
 const VOLUNTARY: u32 = 1 << 10;
 const CUT: u32 = 1 << 11;
+const UNHEARD: u32 = 1 << 12;
+const UNSENT: u32 = 1 << 13;
 
 /// Bits of the number of a corrupted delivery that hold the place in the inbox; the rest holds which payload arrives.
 const PLACE_BITS: u32 = 10;
@@ -185,6 +191,8 @@ fn form_of_delivery(delivery: Delivery) -> u32 {
         Delivery::Ignored => IGNORED,
         Delivery::Again => AGAIN,
         Delivery::Voluntary => VOLUNTARY,
+        Delivery::Unheard => UNHEARD,
+        Delivery::Unsent => UNSENT,
     }
 }
 
@@ -356,10 +364,12 @@ pub(super) fn take_first<'a>(row: &mut &'a Row) -> Option<Move<'a>> {
     let (sends, rest) = rest.split_at(if wide { count * 2 } else { count });
     *row = rest;
 
-    let delivery = match form & (IGNORED | AGAIN | VOLUNTARY) {
+    let delivery = match form & (IGNORED | AGAIN | VOLUNTARY | UNHEARD | UNSENT) {
         IGNORED => Delivery::Ignored,
         AGAIN => Delivery::Again,
         VOLUNTARY => Delivery::Voluntary,
+        UNHEARD => Delivery::Unheard,
+        UNSENT => Delivery::Unsent,
         _ => Delivery::Plain,
     };
     Some(Move {

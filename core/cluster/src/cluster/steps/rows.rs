@@ -140,6 +140,9 @@ impl Steps {
         }
 
         // A message can be lost whatever its receiver does, and a paused node can crash.
+        if rules.has_all_steps() {
+            self.free_drops(node, word, plans);
+        }
         if rules.targets().lossy[node] {
             self.drops(node, word, plans);
         }
@@ -174,6 +177,19 @@ impl Steps {
         }
     }
 
+    /// The losses of messages to `node` that need no budget.
+    fn free_drops(&self, node: usize, word: Word, plans: &mut Plans) {
+        let inbox = self.words().inbox(node, word);
+        let heads: SmallVec<usize, 16> =
+            self.rules().inbox().heads(inbox, |message| self.graphs().channel(node, message)).collect();
+        let loss_at = |place: usize| self.free_loss(node, word, place, heads.contains(&place));
+
+        for place in self.in_order(node, inbox, (0..inbox.len()).filter(|place| loss_at(*place).is_some()).collect()) {
+            let drop = Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place));
+            plans.extend(loss_at(place).map(|delivery| Plan { if_ignored: Some((drop.inbox, delivery)), ..drop }));
+        }
+    }
+
     /// The losses of messages to `node`. Only the heads of the inbox can be lost: one of equal messages, and the first
     /// of a channel.
     #[inline]
@@ -188,7 +204,9 @@ impl Steps {
         let losable = heads.filter(|place| {
             let message = message_of(inbox[*place]);
             let is_after_closing = graphs.is_notice(node, message) || graphs.is_stranded(node, message);
-            !is_after_closing && (is_unlimited || !graphs.is_excess(node, message))
+            let is_free =
+                self.rules().has_all_steps() && self.free_loss(node, word, *place, true) == Some(Delivery::Unheard);
+            !is_after_closing && !is_free && (is_unlimited || !graphs.is_excess(node, message))
         });
 
         for place in self.in_order(node, inbox, losable.collect()) {
@@ -219,7 +237,8 @@ impl Steps {
 
             // A crash before the first effect. It differs from an ordinary crash only in that the message is gone, so
             // it is needed only where that shows.
-            if !loses_messages && self.consumes(node, word, &plan) && graphs.is_interruptible(node, state, event) {
+            let needs_step = !loses_messages && self.consumes(node, word, &plan);
+            if needs_step && graphs.is_interruptible(node, state, event) {
                 let within = Within { kind: plan.kind, is_again: false, number: plan.number, place: None };
                 for crash in graphs.crashes(node, self.words().state(node, word)) {
                     let crash = Plan::new(crash.kind, crash.number, Some(crash.event()), plan.inbox);
@@ -250,7 +269,10 @@ impl Steps {
         let deliverable = rules.inbox().deliverable(inbox, |message| graphs.channel(node, message));
         let connections = Connections::of(self.words());
         let deliverable = deliverable.chain(connections.overtaking_notices(node, inbox));
-        let arriving = deliverable.filter(|place| arrives(message_of(inbox[*place])));
+        let state = self.words().state_number(node, word);
+        let arriving = deliverable.filter(|place| {
+            arrives(message_of(inbox[*place])) && self.words().fits_session(node, state, inbox[*place])
+        });
 
         for place in self.in_order(node, inbox, arriving.collect()) {
             let message = message_of(inbox[place]);

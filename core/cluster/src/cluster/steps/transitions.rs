@@ -126,6 +126,10 @@ impl Steps {
         if step.delivery == Delivery::Again {
             return self.apply_paid(node, &step.begun_as(self.kind_of(node, step, state)), split, state, out);
         }
+        // The fault that causes such a loss has closed the connections, and freed the timers.
+        if matches!(step.delivery, Delivery::Unheard | Delivery::Unsent) {
+            return self.allows_free_loss(node, step, state) && self.apply_paid(node, step, split, state, out);
+        }
         if step.begun().0 == StepKind::EarlyTimeout {
             return self.apply_timeout(node, step, split, state, out);
         }
@@ -302,6 +306,7 @@ impl Steps {
     pub(crate) fn passes(&self, node: usize, step: &Move<'_>, state: &[Word], split: Word) -> bool {
         let Some(place) = step.place() else { return true };
         self.words().passes(node, self.words().message_at(node, state[node], place), split)
+            || Connections::of(self.words()).has_outlived(node, self.words().inbox(node, state[node]), place)
     }
 
     /// Whether a split loses what is sent from one node to another, and does not keep it until the heal.

@@ -19,10 +19,11 @@
 //! node. So from 32,768 states on, such a node has its handlers called in every step.
 
 mod cache;
+mod late;
 mod network;
 mod sessions;
 
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use parking_lot::Mutex;
 use quorate_system::store::memo::PairMemo;
@@ -34,8 +35,9 @@ pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 pub(crate) use self::sessions::{after_swallowed_request, is_silent_session, with_sessions_in_time};
 use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
-use super::rules::{Inbox, Rules, message_of, most_copies};
+use super::rules::{Inbox, Rules, message_of, most_copies, with_message};
 use crate::behaviour::{Pending, WorldView};
+use crate::model::InFlightAtCrash;
 
 /// Below this number of states, all steps are cached.
 const ALWAYS_CACHE_STATES: u64 = 1 << 15;
@@ -49,6 +51,8 @@ pub(crate) struct Words {
     nodes: Vec<NodeWords>,
     /// The copies in the largest pile so far, or 0.
     pile: AtomicUsize,
+    /// Whether a notice has overtaken a request that cannot be [late].
+    has_session_request: AtomicBool,
 }
 
 /// The words of one node. They are added on first use, and read by all threads.
@@ -131,6 +135,7 @@ impl Words {
             nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(),
             graphs,
             pile: AtomicUsize::new(0),
+            has_session_request: AtomicBool::new(false),
         }
     }
 
@@ -163,7 +168,31 @@ impl Words {
                 state[layout.history()] = graphs.record(state[layout.history()], facts);
             }
         }
+
+        for start in graphs.crashed_starts() {
+            let before = state.clone();
+            layout.spend(start.cost(), &before, |position, word| state[position] = word);
+            self.close_after_start(start.node, &mut state);
+        }
         state
+    }
+
+    /// Applies what a crash within the first start of a node does to messages. It has opened only the connections on which it
+    /// has sent something.
+    fn close_after_start(&self, node: usize, state: &mut [Word]) {
+        for &(peer, _) in &self.graphs.start(node).sends {
+            let peer = peer as usize;
+            if let Some(notice) = self.graphs.channels().notice(peer, node) {
+                state[peer] =
+                    self.with_flight(peer, state[peer], with_message(notice, self.rules().inbox().first_left()));
+            }
+        }
+
+        if self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost {
+            let inbox = self.inbox(node, state[node]).iter().copied();
+            let kept = inbox.filter(|flight| self.graphs.is_on_connection(node, message_of(*flight)));
+            state[node] = self.intern(node, self.state_number(node, state[node]), kept.collect());
+        }
     }
 
     /// The messages and the options that the nodes have in all their words together. It reads only the new words.

@@ -149,12 +149,13 @@ impl Words {
 
             // A choice may stay open, unless the environment or one of its options says that it takes no time.
             let mut options = self.graphs.lists().options(state);
-            let due = self.rules().inbox().due(inbox, |message| self.graphs.channel(node, message));
+            let mut due = self.rules().inbox().due(inbox, |message| self.graphs.channel(node, message));
+            due.retain(|flight| self.fits_session(node, self.state_number(node, word), *flight));
             Overdue {
                 timer: self.graphs.lists().timers(state).iter().any(|set| set.span.must_fire()),
                 choice: options.any(|option| is_urgent || self.graphs.behaviour().has_mark(option, Mark::Urgent)),
                 pause: false,
-                senders: due.into_iter().map(|message| self.graphs.sender(node, message)).collect(),
+                senders: due.into_iter().map(|flight| self.graphs.sender(node, message_of(flight))).collect(),
             }
         })
     }

@@ -150,8 +150,7 @@ fn search(
         stop_when: StopWhen::AllFound(PropertySet::EMPTY.with(cards.len())),
         // A path takes as long as the search up to its end, and most tests never read that of a witness.
         paths: Paths::Violations,
-        fairness: Default::default(),
-        remember_all: false,
+        ..Settings::default()
     };
     let before_level = |statistics: &Statistics, unfound: PropertySet| {
         monitor.reach_level(statistics);

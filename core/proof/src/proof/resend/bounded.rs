@@ -70,6 +70,7 @@ impl BoundedSearches {
             threads: 1,
             limits: Limits { states: Some(states_max), ..Limits::default() },
             stop_when: StopWhen::AllFound(doubted),
+            wanted: PropertySet::ALL,
             paths: Paths::All,
             fairness: tables.ledger.fairness(),
             remember_all: true,

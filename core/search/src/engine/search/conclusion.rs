@@ -98,6 +98,7 @@ impl<'a> Search<'a> {
     /// Confirms the search, and builds the result that this allows.
     fn finish(self, mut ended: Ended) -> Decisions {
         let preserved = PropertySet::of(self.found.len(), |ix| self.system.internals().merging.preserves(ix));
+        let preserved = preserved.intersection(self.settings.wanted);
         self.progress.phase(if self.system.internals().confirmation.observation().is_some() {
             Phase::Twins
         } else {

@@ -66,7 +66,7 @@ impl Search<'_> {
     /// they are known to count.
     fn look(&mut self, level_count: usize, open: PropertySet) -> Result<(), StopReason> {
         // A first search confirms its symmetry only at its end, and under a wrong one the graph has no meaning.
-        if open.is_empty() || (self.system.internals().merging.is_quotient() && self.is_first_search()) {
+        if open.is_empty() || (self.system.internals().merging.is_quotient() && self.is_first) {
             return Ok(());
         }
 

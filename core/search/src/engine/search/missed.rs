@@ -158,6 +158,7 @@ impl<'a> Search<'a> {
         // All searches share the time limit.
         search.started = self.started;
         search.others = self.others;
+        search.is_first = false;
         search.wanted = wanted;
         search.looks = Some(Looks::of_second_search());
         search.open = search.open.intersection(wanted);

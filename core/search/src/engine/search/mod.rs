@@ -106,7 +106,9 @@ struct Search<'a> {
     leader: Option<Leader<'a>>,
     /// Where a leader stores the levels of all processes.
     level_file: Option<Arc<ScratchFile>>,
-    /// The properties that are searched for: all of them, except in a search that another one has started.
+    /// Whether the caller has asked for this search, and not another search.
+    is_first: bool,
+    /// The properties that are searched for.
     wanted: PropertySet,
     /// The properties without a finding that are evaluated level by level. Liveness properties need the whole graph.
     open: PropertySet,
@@ -166,11 +168,13 @@ impl<'a> Search<'a> {
             workers: None,
             leader: None,
             level_file: None,
-            wanted: PropertySet::ALL,
+            is_first: true,
+            wanted: settings.wanted,
             // A system that merges states gives no verdict on a property that it does not preserve.
             open: PropertySet::of(cards.len(), |ix| {
                 cards[ix].kind.shows_in() != ShowsIn::Graph && system.internals().merging.preserves(ix)
-            }),
+            })
+            .intersection(settings.wanted),
             found: vec![None; cards.len()],
             statistics: Statistics::default(),
             subtotals: Subtotals::default(),
@@ -332,12 +336,7 @@ impl<'a> Search<'a> {
 
     /// The phase to show while levels are expanded.
     fn expanding_phase(&self) -> Phase {
-        if self.is_first_search() { Phase::Search } else { Phase::MissedMessages }
-    }
-
-    /// Whether the caller has asked for this search. One that a search starts itself wants only some properties.
-    fn is_first_search(&self) -> bool {
-        self.wanted == PropertySet::ALL
+        if self.is_first { Phase::Search } else { Phase::MissedMessages }
     }
 
     /// Ends the search if an observation is incomplete or the symmetry of a design is wrong, because it could then prove

@@ -52,6 +52,7 @@ fn recompute_levels(
     room.memory.note_freed();
 
     let mut again = Search::new(search.system, &settings, search.progress, room);
+    again.is_first = false;
     again.wanted = PropertySet::EMPTY;
     again.open = PropertySet::EMPTY;
     // The leader's own share of the old levels is still in memory.

@@ -19,7 +19,7 @@ pub use handler::{Compiled, Excerpt, Handler};
 pub use mark::Mark;
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
 pub use rejections::{Rejections, ValuesOf};
-pub use shortcuts::Shortcuts;
+pub use shortcuts::{Shortcuts, Withheld};
 
 use super::caveats::{Caveat, Reach};
 

@@ -18,10 +18,8 @@ pub struct Shortcuts {
     pub has_looping_wait: bool,
     /// An assumption blocks a step that must happen before time passes.
     pub has_stopped_time: bool,
-    /// A handler has a late save, and no crash comes before it.
-    pub has_uninterrupted_save: bool,
-    /// The name of a node that may crash, and whose first start has a late save.
-    pub late_start: Option<String>,
+    /// The properties that could notice a step which the system lacks.
+    pub withheld: Withheld,
     /// A node has ignored a message, which stays in flight. These properties, or an assumption, have read the messages.
     pub seeing_ignored: PropertySet,
     /// The same for all conditions that get the messages, whether they have read them in this process or not.
@@ -38,6 +36,40 @@ pub struct Shortcuts {
     pub plain_assumptions: Vec<&'static str>,
     /// The name of the assumption that retries suffice, if the model has one.
     pub retry_bound: Option<&'static str>,
+}
+
+/// The properties that could notice the steps of a greater [breadth](crate::system::environment::Breadth), in the calls of
+/// handlers so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Withheld {
+    /// Those for which a crash before a late save or fact can matter.
+    pub late_effects: PropertySet,
+    /// Those for which a message that is lost in a crash, late or out of order can matter.
+    pub all: PropertySet,
+    /// Those for which it can matter only if they read the messages, which they have not done in this process.
+    pub all_if_reading: PropertySet,
+}
+
+impl Withheld {
+    /// What either search has noted.
+    #[must_use]
+    pub fn union(self, other: Self) -> Self {
+        Self {
+            late_effects: self.late_effects.union(other.late_effects),
+            all: self.all.union(other.all),
+            all_if_reading: self.all_if_reading.union(other.all_if_reading),
+        }
+    }
+
+    /// The same with other indices of the properties.
+    #[must_use]
+    pub fn map(self, other: impl Fn(PropertySet) -> PropertySet) -> Self {
+        Self {
+            late_effects: other(self.late_effects),
+            all: other(self.all),
+            all_if_reading: other(self.all_if_reading),
+        }
+    }
 }
 
 impl Shortcuts {

@@ -11,6 +11,8 @@ pub struct Defaults {
     pub timeouts: Budget,
     /// The assumptions that a check makes if it names none.
     pub given: Vec<String>,
+    /// Whether its FIFO network keeps the order only on connections.
+    pub orders_only_connections: bool,
 }
 
 impl Defaults {
@@ -21,6 +23,7 @@ impl Defaults {
             time,
             timeouts: Budget::AtMost(awaits_answers.into()),
             given: given.iter().map(|name| (*name).to_owned()).collect(),
+            orders_only_connections: false,
         }
     }
 
@@ -32,6 +35,7 @@ impl Defaults {
     /// An environment with these settings.
     pub fn applied_to(self, mut environment: Environment) -> Environment {
         environment.timeouts.total = self.timeouts_in(&self.time);
+        environment.orders_only_connections = self.orders_only_connections;
         Environment { time: self.time, assume: self.given, ..environment }
     }
 }

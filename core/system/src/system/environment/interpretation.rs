@@ -15,14 +15,32 @@ pub struct Interpretation {
     pub late: Option<u32>,
     /// Whether to omit the losses that happen while a node has no resend left.
     pub no_late_losses: bool,
-    /// Whether a crash before a [late save](super::WithinSteps::LateSaves) is a step.
-    pub interrupts_late_saves: bool,
+    /// Which of the steps that crashes and connections allow are in the system.
+    pub breadth: Breadth,
+    /// Which nodes have crashed within their first start, and where, by its number among those that a cluster lists. With
+    /// 0, every node has finished its start.
+    pub interrupted_starts: u32,
     /// The index in its role of the node that each property for several nodes is about. A check tries each.
     pub subject: usize,
     /// Whose rules apply. It is set where a stored file fits only a former edition, and in what is derived from that file.
     pub edition: Edition,
     /// Whether the model is a design without nodes, which has no network, faults or time.
     pub no_nodes: bool,
+}
+
+/// How many of the real steps a system has. Each has all runs of those before it.
+///
+/// The further steps multiply the states, and keep some reductions out. So a check begins without them, and adds them
+/// only for the properties that can notice them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Breadth {
+    /// Steps are atomic, and a crash loses no message, unless the check states otherwise.
+    #[default]
+    First,
+    /// A crash may also come before a save or a fact that is not the first effect of its step.
+    LateEffects,
+    /// A crash may also prevent sends and lose messages, and a request may outlive its connection.
+    All,
 }
 
 /// How much of the earlier versions a check imitates. Those before 0.6 concern only the Python library.

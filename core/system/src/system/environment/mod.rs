@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::defaults::Defaults;
 pub use self::faults::{FAULTS, Fault, FaultSetting};
-pub use self::interpretation::{Edition, Interpretation, LookAhead};
+pub use self::interpretation::{Breadth, Edition, Interpretation, LookAhead};
 pub use self::topology::Topology;
 
 /// The environment of a protocol: the network, the faults with their budgets, and the model of time.
@@ -22,6 +22,8 @@ pub use self::topology::Topology;
 pub struct Environment {
     /// The network.
     pub network: NetworkKind,
+    /// Whether a FIFO network keeps the order only between nodes that have a connection.
+    pub orders_only_connections: bool,
     /// What happens to a message whose delivery would change nothing.
     pub no_op: NoOpDelivery,
     /// How many messages may be lost, and to which roles.
@@ -67,10 +69,12 @@ impl Environment {
         !self.interpretation.no_nodes
     }
 
-    /// Whether a message can be lost: by a drop, or at a crash or a partition.
+    /// Whether a step of the system can lose a message: a drop, a crash or a partition.
     pub fn can_lose_messages(&self) -> bool {
+        let at_crash = self.crashes.in_flight == InFlightAtCrash::Lost || self.interpretation.breadth == Breadth::All;
+
         self.loss.total.allows_any()
-            || self.crashes.total.allows_any() && self.crashes.in_flight == InFlightAtCrash::Lost
+            || self.crashes.total.allows_any() && at_crash
             || self.partitions.total.allows_any() && self.partitions.in_flight == InFlightAcrossSides::Lost
     }
 
@@ -103,11 +107,12 @@ impl Environment {
 
     /// Whether a crash within a handler is a step of the system.
     pub fn interrupts_steps(&self) -> bool {
-        match self.crashes.within_steps {
+        let is_in_system = match self.crashes.within_steps {
             WithinSteps::Never => false,
-            WithinSteps::LateSaves => self.interpretation.interrupts_late_saves,
+            WithinSteps::Unstated | WithinSteps::LateSaves => self.interpretation.breadth != Breadth::First,
             WithinSteps::Saves | WithinSteps::Messages => true,
-        }
+        };
+        is_in_system && self.crashes.total.allows_any()
     }
 
     /// Whether every message arrives within a bound.
@@ -230,29 +235,29 @@ impl Default for Crashes {
             at_once: Budget::Unlimited,
             of_roles: Vec::new(),
             restart: true,
-            in_flight: InFlightAtCrash::Kept,
+            in_flight: InFlightAtCrash::default(),
             within_steps: WithinSteps::default(),
         }
     }
 }
 
-/// Where a crash may come within a step. The saves and messages of a handler take effect one after the other, in the
-/// order issued.
+/// Where a crash may come within a step. The *effects* of a handler are its saves, messages and facts. They happen one
+/// after the other, in the order issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WithinSteps {
+    /// As with [`Messages`](Self::Messages), unless the protocol declares that its sends are atomic. Most properties
+    /// cannot notice most of these crashes, so the first search of a check [lacks them](Breadth).
+    #[default]
+    Unstated,
     /// Nowhere: a step happens as a whole or not at all.
     Never,
     /// Before each *late* save, which follows a send or another save of the same handler. So a handler that saves once,
     /// before it sends, is never interrupted.
-    ///
-    /// Most protocols have no late save, and all reductions apply to them. So a system has these crashes only with
-    /// [`Interpretation::interrupts_late_saves`], which a check sets once it has seen such a save.
-    #[default]
     LateSaves,
     /// Before each save. What was sent earlier in the step is in flight.
     Saves,
-    /// Also between messages. Any of those sent after the same save may be missing, since each receiver has its own
+    /// Between any two effects. Any of the messages after the same save may be missing, since each receiver has its own
     /// connection.
     Messages,
 }
@@ -261,8 +266,12 @@ pub enum WithinSteps {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum InFlightAtCrash {
-    /// They wait until the node restarts.
+    /// As with [`Either`](Self::Either), unless the protocol declares reliable links. They are then kept.
     #[default]
+    Unstated,
+    /// Each of them is lost, or waits until the node restarts.
+    Either,
+    /// They wait until the node restarts.
     Kept,
     /// They are lost, including those sent while it is down.
     Lost,

@@ -14,7 +14,7 @@ use std::fmt::Debug;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Budget, Edition, InFlightAcrossSides, InFlightAtCrash, Interpretation, LookAhead, Losses, NetworkKind,
+    Breadth, Budget, Edition, InFlightAcrossSides, InFlightAtCrash, Interpretation, LookAhead, Losses, NetworkKind,
     NoOpDelivery, Pauses, Time, WithinSteps, is_default,
 };
 
@@ -22,10 +22,18 @@ use super::{
 const OPTIONS_PREFIX: &str = "faults ";
 
 /// The entries of `assume` that say where a crash may come. The default has none.
-const CRASH_POINTS: [(WithinSteps, &str); 3] = [
+const CRASH_POINTS: [(WithinSteps, &str); 4] = [
     (WithinSteps::Never, "crashes only between steps"),
+    (WithinSteps::LateSaves, "crashes within steps only before late saves"),
     (WithinSteps::Saves, "crashes between saves"),
     (WithinSteps::Messages, "crashes between saves and messages"),
+];
+
+/// The entries of `assume` that say what happens to the messages to a crashed node. The member `in_flight` says only
+/// whether all of them are lost.
+const IN_FLIGHT: [(InFlightAtCrash, &str); 2] = [
+    (InFlightAtCrash::Kept, "messages wait for a crashed node"),
+    (InFlightAtCrash::Either, "a crash may lose messages"),
 ];
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -112,13 +120,20 @@ struct Options {
     interrupts_late_saves: bool,
     #[serde(skip_serializing_if = "is_default")]
     tested_assumptions: Vec<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    has_all_steps: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    interrupted_starts: u32,
+    #[serde(skip_serializing_if = "is_default")]
+    orders_only_connections: bool,
 }
 
 impl super::Environment {
-    /// What reports list beside a verdict: the protocol's assumptions and the crash points.
+    /// What reports list beside a verdict: the protocol's assumptions, and what the check states about crashes.
     pub fn reported_assumptions(&self) -> Vec<String> {
-        let crash_points = CRASH_POINTS.iter().filter(|(points, _)| *points == self.crashes.within_steps);
-        self.assume.iter().cloned().chain(crash_points.map(|(_, entry)| (*entry).to_owned())).collect()
+        let crash_points = CRASH_POINTS.iter().filter(|it| it.0 == self.crashes.within_steps).map(|it| it.1);
+        let in_flight = IN_FLIGHT.iter().filter(|it| it.0 == self.crashes.in_flight).map(|it| it.1);
+        self.assume.iter().cloned().chain(crash_points.chain(in_flight).map(str::to_owned)).collect()
     }
 
     /// The stored form, whose `Debug` text is the same in every release.
@@ -134,6 +149,7 @@ impl From<super::Environment> for Environment {
         // The patterns name every field, so a new setting does not compile until it is stored.
         let super::Environment {
             network,
+            orders_only_connections,
             no_op,
             loss,
             duplicates,
@@ -150,10 +166,11 @@ impl From<super::Environment> for Environment {
             tested_assumptions,
             time,
             interpretation:
-                Interpretation { look_ahead, late, no_late_losses, interrupts_late_saves, subject, edition, no_nodes },
+                Interpretation { look_ahead, late, no_late_losses, breadth, interrupted_starts, subject, edition, no_nodes },
         } = environment;
 
         let super::Crashes { total, at_once, of_roles, restart, in_flight, within_steps: _ } = crashes;
+        let in_flight = if in_flight == InFlightAtCrash::Lost { in_flight } else { InFlightAtCrash::Kept };
         let crashes = Crashes { total, at_once, of_roles, restart, in_flight };
 
         let super::Partitions { total, of_roles, sides, heal, in_flight, one_way, links, cut, longest } = partitions;
@@ -173,8 +190,11 @@ impl From<super::Environment> for Environment {
             subject,
             edition,
             no_nodes,
-            interrupts_late_saves,
+            interrupts_late_saves: breadth == Breadth::LateEffects,
             tested_assumptions,
+            has_all_steps: breadth == Breadth::All,
+            interrupted_starts,
+            orders_only_connections,
         };
         if !is_default(&options) {
             assume.push(OPTIONS_PREFIX.to_owned() + &serde_json::to_string(&options).expect("options are plain data"));
@@ -201,29 +221,38 @@ impl From<Environment> for super::Environment {
     fn from(stored: Environment) -> Self {
         let mut assume = Vec::new();
         let mut within_steps = WithinSteps::default();
+        let mut in_flight =
+            Some(stored.crashes.in_flight).filter(|it| *it == InFlightAtCrash::Lost).unwrap_or_default();
         let mut options = Options::default();
         for entry in stored.assume {
             if let Some(found) = options_in(&entry) {
                 options = found;
             } else if let Some((points, _)) = CRASH_POINTS.iter().find(|(_, text)| *text == entry) {
                 within_steps = *points;
+            } else if let Some((stated, _)) = IN_FLIGHT.iter().find(|(_, text)| *text == entry) {
+                in_flight = *stated;
             } else {
                 // A malformed entry ends here too, and is refused as an unknown assumption.
                 assume.push(entry);
             }
         }
 
-        let Crashes { total, at_once, of_roles, restart, in_flight } = stored.crashes;
+        let Crashes { total, at_once, of_roles, restart, in_flight: _ } = stored.crashes;
         let crashes = super::Crashes { total, at_once, of_roles, restart, in_flight, within_steps };
 
         let Partitions { total, of_roles, sides, heal, in_flight } = stored.partitions;
         let Options { one_way, links, cut, longest_partition: longest, .. } = options;
         let partitions = super::Partitions { total, of_roles, sides, heal, in_flight, one_way, links, cut, longest };
 
-        let Options { look_ahead, late, no_late_losses, interrupts_late_saves, subject, edition, no_nodes, .. } =
-            options;
+        let breadth = match options {
+            Options { has_all_steps: true, .. } => Breadth::All,
+            Options { interrupts_late_saves: true, .. } => Breadth::LateEffects,
+            _ => Breadth::First,
+        };
+        let Options { look_ahead, late, no_late_losses, interrupted_starts, subject, edition, no_nodes, .. } = options;
         Self {
             network: stored.network,
+            orders_only_connections: options.orders_only_connections,
             no_op: stored.no_op,
             loss: stored.loss,
             duplicates: stored.duplicates,
@@ -243,7 +272,8 @@ impl From<Environment> for super::Environment {
                 look_ahead,
                 late,
                 no_late_losses,
-                interrupts_late_saves,
+                breadth,
+                interrupted_starts,
                 subject,
                 edition,
                 no_nodes,
@@ -260,7 +290,7 @@ fn options_in(entry: &str) -> Option<Options> {
 mod tests {
     use serde_json::json;
 
-    use super::super::{Budget, Edition, Environment, LookAhead, WithinSteps};
+    use super::super::{Breadth, Budget, Edition, Environment, InFlightAtCrash, LookAhead, WithinSteps};
 
     #[test]
     fn settings_without_a_member_are_stored_after_the_assumptions() {
@@ -279,7 +309,7 @@ mod tests {
         environment.interpretation.subject = 6;
         environment.interpretation.edition = Edition::FormerCalls;
         environment.interpretation.no_nodes = true;
-        environment.interpretation.interrupts_late_saves = true;
+        environment.interpretation.breadth = Breadth::LateEffects;
 
         let options = concat!(
             r#"faults {"one_way":true,"links":2,"cut":["a -> b"],"longest_partition":3,"#,
@@ -293,6 +323,22 @@ mod tests {
 
         assert_eq!(json!(environment), stored);
         assert_eq!(serde_json::from_value::<Environment>(stored).unwrap(), environment);
+    }
+
+    #[test]
+    fn what_a_check_states_about_crashes_is_stored() {
+        use InFlightAtCrash::{Either, Kept, Lost, Unstated};
+
+        for (in_flight, member) in [(Unstated, "kept"), (Either, "kept"), (Kept, "kept"), (Lost, "lost")] {
+            let mut environment = Environment { orders_only_connections: true, ..Environment::default() };
+            environment.crashes.in_flight = in_flight;
+            environment.crashes.within_steps = WithinSteps::LateSaves;
+            environment.interpretation.breadth = Breadth::All;
+            environment.interpretation.interrupted_starts = 2;
+
+            assert_eq!(json!(environment)["crashes"]["in_flight"], member);
+            assert_eq!(serde_json::from_value::<Environment>(json!(environment)).unwrap(), environment);
+        }
     }
 
     #[test]

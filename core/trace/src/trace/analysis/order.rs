@@ -13,7 +13,7 @@
 use std::collections::BTreeSet;
 
 use quorate_cluster::cluster::Instance;
-use quorate_cluster::model::{InFlightAtCrash, NetworkKind};
+use quorate_cluster::model::{Breadth, InFlightAtCrash, NetworkKind};
 use quorate_search::engine::Path;
 use quorate_system::system::{Action, Explain, StepKind};
 use rustc_hash::FxHashMap;
@@ -66,7 +66,8 @@ enum Chain<'a> {
 fn dependences(trace: &Trace, history_in_order: bool) -> Vec<Vec<usize>> {
     let environment = &trace.instance.environment;
     let is_fifo = environment.network == NetworkKind::Fifo;
-    let loses_at_crash = environment.crashes.in_flight == InFlightAtCrash::Lost;
+    let loses_at_crash =
+        environment.crashes.in_flight == InFlightAtCrash::Lost || environment.interpretation.breadth == Breadth::All;
 
     let mut before = causes(trace);
     let mut ends: FxHashMap<Chain<'_>, usize> = FxHashMap::default();

@@ -5,7 +5,7 @@
 //! ```
 
 use indexmap::IndexSet;
-use quorate_system::system::{Difference, Explain, Word, difference};
+use quorate_system::system::{Difference, Explain, Snapshot, Word, difference};
 
 /// A state is compared with at most so many others.
 const OTHERS_MAX: usize = 100;
@@ -14,6 +14,18 @@ const OTHERS_MAX: usize = 100;
 pub(super) fn chosen_start(system: &dyn Explain, own: &[Word]) -> Option<String> {
     let others = system.initial().into_iter().map(|other| own_values(system, own, &other)).filter(|it| !it.is_empty());
     joined(others.take(OTHERS_MAX).flatten())
+}
+
+/// The nodes of a cluster that have crashed within their first start, and what they have sent by then.
+pub(super) fn interrupted_starts(start: &Snapshot) -> String {
+    let crashed = start.nodes.iter().filter(|node| node.state.is_none()).map(|node| {
+        let saved = node.storage.iter().map(|storage| format!("saved {storage}"));
+        let sent = start.network.iter().filter(|it| it.from == node.name);
+        let done = Vec::from_iter(saved.chain(sent.map(|it| format!("sent {} to {}", it.message, it.to))));
+        let after = if done.is_empty() { String::new() } else { format!(", and has {}", done.join(", ")) };
+        format!("{} CRASHES before the end of its start{after}", node.name)
+    });
+    Vec::from_iter(crashed).join("; ")
 }
 
 /// The values of the initial state `own` that `other` lacks. `None` if it is no other start of the model.

@@ -205,7 +205,7 @@ impl Answer {
 
     fn of_step(graphs: &NodeGraphs, call: &NodeCall, state: u32, preserved: Preserved) -> Self {
         let result = run(graphs, call);
-        let may_be_interrupted = call.event.runs_handler() && graphs.rules().interrupts_steps();
+        let may_be_interrupted = call.event.runs_handler() && graphs.rules().environment().interrupts_steps();
         let interrupted = if may_be_interrupted { graphs.interrupted(call) } else { Vec::new() };
         let damages = if call.event == NodeEvent::Crash { graphs.damages(call.node, &call.before) } else { Vec::new() };
         let mut renewed = Vec::new();

@@ -20,7 +20,7 @@ use super::end::{End, NOTHING_IS_FORCED};
 use super::joins::Join;
 use super::phrase::Phrase;
 use super::shown::shown_snapshot;
-use super::starts::chosen_start;
+use super::starts::{chosen_start, interrupted_starts};
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::labels::restarts::RestartedTimer;
@@ -371,6 +371,8 @@ impl Labels {
         self.is_without_nodes = !instance.environment.has_nodes();
         if self.is_without_nodes {
             self.chosen_start = chosen_start(system, &path.states[0]);
+        } else if instance.environment.interpretation.interrupted_starts != 0 {
+            self.chosen_start = Some(interrupted_starts(&start));
         }
         if let Some(declarations) = system.report_internals().declarations {
             self.lanes = declarations.lanes();

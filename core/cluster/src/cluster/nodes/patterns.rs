@@ -1,0 +1,90 @@
+//! What do the handlers do that a crash or a missing connection could change?
+//!
+//! A system may [withhold](crate::cluster::withheld) steps. Whether that matters depends on the code: a node that never
+//! sends after a save loses nothing in a crash between the two. So each call notes the *patterns* among its commands.
+
+use std::sync::atomic::Ordering;
+
+use super::NodeGraphs;
+use super::calls::NodeCall;
+use super::event::NodeEvent;
+use super::state::NodeState;
+use crate::behaviour::Command;
+
+/// Something that a handler has done. The messages are those between nodes without a connection.
+#[derive(Clone, Copy)]
+pub(crate) enum Pattern {
+    /// A node that may crash has saved after a send or a save.
+    LateSave = 1,
+    /// It has recorded a fact after another effect, or before a save.
+    LateFact = 2,
+    /// It has sent a message in its first start.
+    FirstSend = 4,
+    /// It has sent a message in a later step.
+    SendFromCrashing = 8,
+    /// It has been sent a message.
+    SendToCrashing = 16,
+    /// Any node has sent a message.
+    Send = 32,
+}
+
+impl NodeGraphs {
+    /// Whether a call has had this pattern. A checkpoint repeats only some of the calls of a node whose steps are not cached,
+    /// and the others may have any.
+    pub(crate) fn has_seen(&self, pattern: Pattern) -> bool {
+        self.patterns.load(Ordering::Relaxed) & pattern as u32 != 0
+            || (0..self.nodes.len()).any(|node| self.has_unrepeated_calls(node))
+    }
+
+    /// Notes the patterns of a call. `stored` has the storage before its commands.
+    #[inline]
+    pub(super) fn note_patterns(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
+        let environment = self.rules.environment();
+        if environment.crashes.total.allows_any() || environment.orders_only_connections {
+            self.note_sends(call, commands);
+            self.note_late_effects(call, commands, stored);
+        }
+    }
+
+    fn note_sends(&self, call: &NodeCall, commands: &[Command]) {
+        let crashing = &self.rules.targets().crashing;
+        for command in commands {
+            let Command::Send { to, .. } = *command else { continue };
+            if to >= self.nodes.len() || self.channels.are_connected(call.node, to) {
+                continue;
+            }
+
+            self.note(Pattern::Send);
+            if crashing[to] {
+                self.note(Pattern::SendToCrashing);
+            }
+            if crashing[call.node] {
+                self.note(if call.event == NodeEvent::Start { Pattern::FirstSend } else { Pattern::SendFromCrashing });
+            }
+        }
+    }
+
+    fn note_late_effects(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
+        // Most handlers have no write or fact after their first command, and that test is cheaper than the stages.
+        let is_lasting = |command: &Command| matches!(command, Command::Save(_) | Command::Sync(_) | Command::Record);
+        let may_be_late = self.rules.targets().crashing[call.node] && commands.iter().skip(1).any(is_lasting);
+        if !may_be_late || call.event == NodeEvent::Start {
+            return;
+        }
+
+        let stages = self.stages(call.node, commands, stored);
+        if stages.has_late_save() {
+            self.note(Pattern::LateSave);
+        }
+        if stages.has_late_fact() {
+            self.note(Pattern::LateFact);
+        }
+    }
+
+    fn note(&self, pattern: Pattern) {
+        // Reading first keeps the threads from writing to one cache line.
+        if self.patterns.load(Ordering::Relaxed) & pattern as u32 == 0 {
+            self.patterns.fetch_or(pattern as u32, Ordering::Relaxed);
+        }
+    }
+}
