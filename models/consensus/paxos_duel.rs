@@ -102,6 +102,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn accepts(environment: &Environment) -> Result<(), String> {
             if environment.duplicates.total.allows_any() || environment.network == NetworkKind::Duplicating {
                 return Err("ballots have no numbers here, so a copy would count as a new one: check `paxos`".to_owned());

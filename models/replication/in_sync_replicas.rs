@@ -148,6 +148,11 @@ quorate::protocol! {
     assume first_leader_stays_up(broker) { broker[0].is_up() }
 
     impl {
+        /// A real follower fetches again and again. The model leaves those repeats out.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         /// A broker ignores every message of an epoch that it has left, and the controller every outdated change.
         fn is_stale(&self, node: &Node<'_, Member<Self>>, message: &Envelope<Msg>) -> bool {
             match (node.storage, &message.msg) {

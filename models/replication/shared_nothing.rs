@@ -181,6 +181,13 @@ quorate::protocol! {
         }
         action { Timer::Begin | Timer::Announce }
     }
+
+    impl {
+        /// A real router or rebalancer repeats a request until it is answered. The model leaves those copies out.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+    }
 }
 
 impl SharedNothing {

@@ -40,6 +40,7 @@ mod runs;
 mod searches;
 mod semaphore;
 mod settings;
+mod steps;
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};

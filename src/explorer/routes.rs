@@ -44,9 +44,10 @@ use super::runs::{Run, Runs};
 use super::searches::{Onward, Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
+use super::steps;
 use crate::account::Cause;
 use crate::project::index::Index;
-use crate::report::viewer::{ASSETS, labelled_options};
+use crate::report::viewer::ASSETS;
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
 const REPLAYS_MAX: usize = 3;
@@ -152,15 +153,11 @@ impl<'c> Router<'c> {
                 Response::json(&Vec::from_iter(all.find(text("words")).into_iter().map(|(item, _)| item)))
             }
             ("run", None, None) => view(&*run()?),
-            ("run", Some(at), Some(take)) => view(&*runs.fork(&*run()?, at, take)?),
+            ("run", Some(at), Some(take)) => view(&*steps::take(runs, &*run()?, at, take)?),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
             ("crash", Some(at), _) => view(&*with_crash(runs, &*run()?, at, number(text("node"))?)?),
             ("lose", Some(at), _) => view(&*with_loss(runs, &*run()?, at, number(text("arrow"))?)?),
-            ("options", at, _) => {
-                let run = run()?;
-                let state = run.state(at.unwrap_or(0))?;
-                Response::json(&labelled_options(&*run.system, state, &run.instance.environment, runs.labels(&run)))
-            }
+            ("options", at, _) => Response::json(&steps::options(runs, &*run()?, at.unwrap_or(0))?),
             ("insight", ..) => {
                 let run = run()?;
                 let cause = match &self.contents.change {

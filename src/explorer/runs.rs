@@ -89,7 +89,7 @@ struct ImpossibleStep {
 }
 
 impl Run {
-    fn new(
+    pub(super) fn new(
         system: Arc<dyn Explain>,
         instance: Instance,
         fairness: FairnessOverride,

@@ -252,6 +252,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn forgers(&self, _: Id, state: &State, lie: &Lie) -> Vec<Id> {
             match (state.correct(), lie) {
                 (Some(me), Lie::PrePrepare(..)) => vec![Id::from(me.view % self.params.replicas)],

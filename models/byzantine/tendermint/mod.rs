@@ -168,6 +168,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn forgers(&self, _: Id, _: &State, lie: &Msg) -> Vec<Id> {
             match lie {
                 Msg::Proposal { round, .. } => vec![self.params.proposer(*round)],

@@ -153,6 +153,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The paper assumes that every block reaches every node.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             facts.extend(ghost::announced(step));
         }

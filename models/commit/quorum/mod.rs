@@ -181,6 +181,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {

@@ -94,6 +94,11 @@ impl Protocol for GuardedEtcdRaft {
         Roster::new().role("server", self.servers.iter().cloned())
     }
 
+    /// A real leader repeats its messages until they are answered. The model leaves those copies out.
+    fn assumes_reliable_links(&self) -> bool {
+        true
+    }
+
     fn history(&self) -> History {
         History::default()
     }

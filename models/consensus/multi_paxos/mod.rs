@@ -201,6 +201,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             ghost::observe(self, step, facts);
         }

@@ -177,6 +177,11 @@ quorate::protocol! {
     properties properties::all();
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             ghost::observe(step, facts);
         }

@@ -216,6 +216,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// A real server repeats each request until it is answered. The model leaves those copies out.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         const LOG_INVARIANTS: &'static [LogInvariant] = &[
             LogInvariant::one_node("election-safety", "role", "Leader", "durable.term"),
             LogInvariant::one_choice("votes-once", "durable.voted_for", "durable.term"),

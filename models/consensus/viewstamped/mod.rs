@@ -254,6 +254,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         const RETRANSMISSION: Option<Retransmission<Self>> =
             Some(Retransmission::new("replicas retransmit the messages of their view, and Recovery", retransmits));
 

@@ -255,6 +255,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Its paper promises progress only if the messages between nodes arrive in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         const RETRANSMISSION: Option<Retransmission<Self>> =
             Some(Retransmission::new("TCP retransmits the packets of open connections", retransmits));
         const RETRY_BOUND: Option<&'static str> = Some("enough-resends");

@@ -163,6 +163,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Without resends, a client waits for each reply without limit.
+        fn assumes_reliable_links(&self) -> bool {
+            self.params.resends == 0
+        }
+
         /// No key has a time to live.
         fn countdown(&self, _: Id) -> Countdown {
             Countdown::Never

@@ -1,12 +1,13 @@
 //! The store: Redis, which writes to its disk at once, some time later, or never.
 
-use super::{Cx, Durability, Msg, RedisLock, Role, Storage, Store, Timer};
+use super::{Cx, Durability, Msg, RedisLock, Role, Storage, Store, Timer, announce_restart};
 
 impl Role for Store {
     fn on_start(&mut self, cx: &mut Cx) {
         if let Some(Storage::Store(saved)) = cx.saved() {
             *self = cx.protocol().redis.recover(saved, cx.out());
         }
+        announce_restart(cx);
     }
 
     /// Executes a command, and replies.

@@ -194,6 +194,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// A client waits for each reply without limit.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             ledger::observe(step, facts);
         }

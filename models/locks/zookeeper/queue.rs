@@ -135,6 +135,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// Without resends, a client waits for each reply without limit.
+        fn assumes_reliable_links(&self) -> bool {
+            self.params.resends == 0
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             // Numbers that wrap around have no order.
             let counted = self.params.rounds > 0;

@@ -214,6 +214,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// A real server repeats each request until it is answered. The model leaves those copies out.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
             if self.client.contains(&step.node) || self.reader.contains(&step.node) {
                 properties::observe(self, step, facts);

@@ -60,6 +60,9 @@ impl Role for Database {
             *status = Status::RolledBack;
         }
         self.await_begin(cx);
+        if cx.is_restart() {
+            cx.send(cx.reader, Msg::Restarted);
+        }
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {

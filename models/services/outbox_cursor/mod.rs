@@ -92,6 +92,8 @@ quorate::protocol! {
             /// The row, if there is one.
             row: Option<Row>,
         },
+        /// To the reader: the database has crashed, so its query may be lost. A real one learns that from its connection.
+        Restarted,
     }
 
     /// The timers.
@@ -129,6 +131,7 @@ quorate::protocol! {
     labels {
         message {
             Msg::Select { after } => "SELECT the first row after {after}",
+            Msg::Restarted => "connection reset",
             Msg::Selected { row: None, .. } => "no row",
             Msg::Selected { row: Some(row), .. } => ("row {} of transaction {}", row.position, row.transaction),
         }

@@ -51,7 +51,9 @@ impl Role for Reader {
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        if let Msg::Selected { after, row } = msg
+        if msg == Msg::Restarted {
+            cx.set_timer_ms(Timer::Poll, 1..=1);
+        } else if let Msg::Selected { after, row } = msg
             && after == self.progress.cursor
         {
             cx.set_timer_ms(Timer::Poll, 1..=1);

@@ -119,6 +119,8 @@ quorate::protocol! {
         Read,
         /// To a reader: whether the step is in effect.
         Value(bool),
+        /// From a service: it has crashed, so a request or its answer may be lost. A real caller learns that from its connection.
+        Restarted,
     }
 
     /// What a service answers.
@@ -171,6 +173,7 @@ quorate::protocol! {
             Msg::Answer(Answer::Refused) => "refused",
             Msg::Answer(Answer::Undone) => "compensated",
             Msg::Read => "read",
+            Msg::Restarted => "is back",
             Msg::Value(true) => "the step is in effect",
             Msg::Value(false) => "the step is not in effect",
         }

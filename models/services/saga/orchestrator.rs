@@ -52,6 +52,16 @@ impl Orchestrator {
         }
     }
 
+    /// Repeats what the service of a step may have lost in a crash. That is none of the `tries`.
+    fn repeat_for(&self, step: usize, cx: &mut Cx) {
+        match &self.phase {
+            Phase::Forward(now) if *now == step => cx.reply(Msg::Do),
+            Phase::Backward(left) if cx.next(left) == step => cx.reply(Msg::Undo),
+            Phase::Done if cx.params.locks => cx.reply(Msg::Release),
+            Phase::Forward(_) | Phase::Backward(_) | Phase::Done | Phase::Compensated => {}
+        }
+    }
+
     /// Releases the lock, if there is one.
     fn release(&self, cx: &mut Cx) {
         if cx.params.locks && self.phase == Phase::Done {
@@ -81,8 +91,13 @@ impl Role for Orchestrator {
 
     /// Handles the reply to the current request. Other replies are stale.
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        let Msg::Answer(answer) = msg else { return };
         let step = usize::from(cx.sender());
+        let answer = match msg {
+            Msg::Answer(answer) => answer,
+            Msg::Restarted if !cx.has(Deviation::AskOnce) => return self.repeat_for(step, cx),
+            _ => return,
+        };
+
         let phase = match (&self.phase, answer) {
             (Phase::Forward(now), Answer::Done) if *now == step => Self::proceed(step, cx),
             (Phase::Forward(now), Answer::Refused) if *now == step => backward((1..step).gather()),

@@ -7,9 +7,11 @@ impl Role for Reader {
         cx.send(cx.service[0], Msg::Read);
     }
 
-    fn on_msg(&mut self, msg: Msg, _: &mut Cx) {
-        if let Msg::Value(value) = msg {
-            self.read.get_or_insert(value);
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        match msg {
+            Msg::Value(value) => self.read = self.read.or(Some(value)),
+            Msg::Restarted if self.read.is_none() => self.on_start(cx),
+            _ => {}
         }
     }
 }

@@ -59,6 +59,12 @@ impl Role for Service {
         if let Some(Saved::Service(saved)) = cx.saved() {
             self.clone_from(saved);
         }
+        if cx.is_restart() {
+            cx.send(cx.orchestrator, Msg::Restarted);
+            if cx.index() == 0 {
+                cx.broadcast(cx.reader, Msg::Restarted);
+            }
+        }
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
@@ -70,7 +76,7 @@ impl Role for Service {
                 cx.save(Saved::Service(self.clone()));
             }
             Msg::Read => self.read(cx),
-            Msg::Release | Msg::Answer(_) | Msg::Value(_) => {}
+            Msg::Release | Msg::Answer(_) | Msg::Value(_) | Msg::Restarted => {}
         }
     }
 

@@ -111,6 +111,11 @@ impl<'a, P: Roles> Context<'a, P> {
         self.id
     }
 
+    /// Whether this `on_start` follows a crash. A model needs it to announce a restart, and not the first start too.
+    pub fn is_restart(&self) -> bool {
+        matches!(self.origin, Origin::Start(_)) && quorate_system::running::is_restart()
+    }
+
     /// The protocol, for a reference to it that is kept while the handler uses `cx`.
     pub fn protocol(&self) -> &'a P {
         self.protocol
@@ -235,11 +240,11 @@ impl<'a, P: Roles> Context<'a, P> {
     ///
     /// It is an effect like a save or a send, so a crash can come before it and after it.
     pub fn record(&mut self, fact: P::OwnFact) {
-        self.add_fact(P::fact(fact));
+        self.add_fact(ChoiceKey::Fact, P::fact(fact));
     }
 
-    fn add_fact(&mut self, fact: P::Fact) {
-        self.effects.remove_random(ChoiceKey::Fact.text());
+    fn add_fact(&mut self, mark: ChoiceKey<'_>, fact: P::Fact) {
+        self.effects.remove_random(mark.text());
         self.facts.push(fact);
     }
 }
@@ -301,11 +306,11 @@ impl<'a, P: Roles> Context<'a, P> {
 impl<O, A, P: Roles<Fact: FromCall<Operation = O, Answer = A>>> Context<'_, P> {
     /// Records that this node begins a call. If its last call is open, it gives that one up.
     pub fn invoke(&mut self, operation: O) {
-        self.add_fact(FromCall::from_call(CallFact::Invoked(self.id, operation)));
+        self.add_fact(ChoiceKey::Invocation, FromCall::from_call(CallFact::Invoked(self.id, operation)));
     }
 
     /// Records that the open call of this node returns.
     pub fn complete(&mut self, answer: A) {
-        self.add_fact(FromCall::from_call(CallFact::Returned(self.id, answer)));
+        self.add_fact(ChoiceKey::Fact, FromCall::from_call(CallFact::Returned(self.id, answer)));
     }
 }

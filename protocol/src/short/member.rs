@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use quorate_cluster::model::{Cause, Node, Step};
+use quorate_system::running::starting;
 use stateright::actor::{Actor, Id, Out};
 
 use super::context::{Context, Input, Origin, Roles};
@@ -95,7 +96,8 @@ pub fn facts<P: Roles>(protocol: &P, step: &Step<'_, Member<P>>) -> Vec<P::Fact>
         Cause::Choose(choice) => (Origin::Local, Input::Choice(choice.clone())),
     };
     let mut state = step.before.cloned().unwrap_or_else(|| restored(protocol, step.node, step.stored_before));
-    Context::run(protocol, step.node, origin, &mut state, input).1
+    let is_restart = matches!(step.cause, Cause::Restart);
+    starting(is_restart, || Context::run(protocol, step.node, origin, &mut state, input).1)
 }
 
 /// One tick of a node's clock.

@@ -124,6 +124,10 @@ impl Cause {
     fn of_violation(run: FaultyRun<'_>) -> Self {
         let FaultyRun { trace, labels, .. } = run;
         let Suspects { culprits: mut clauses, innocent } = Suspects::of(run);
+        if trace.instance.environment.interpretation.interrupted_starts != 0 {
+            let crashed = trace.start.nodes.iter().filter(|node| node.state.is_none());
+            clauses.splice(..0, crashed.map(|node| format!("{} crashes within its start", node.name)));
+        }
         let is_schedule_only = clauses.is_empty();
         let mut brief_clauses = clauses.clone();
 

@@ -162,7 +162,6 @@ impl NewCrate {
             engine_level: "2",
         };
         Ok(new
-            .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file("quorate.toml", project_settings())
             .file("AGENTS.md", AGENTS)
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n"))

@@ -109,10 +109,31 @@ fn with_all_crashing(check: &CheckRequest, entry: &dyn Entry) -> Option<(String,
     Some((format!("no {} crashes", roles.spared.join(" or ")), check.with_instance(instance)))
 }
 
+/// If a proof of progress rests on the reliable links of its protocol: that premise, and the check without it.
+#[cfg(feature = "commands")]
+fn with_lossy_crashes(checked: &CheckResult, entry: &dyn Entry) -> Option<(String, CheckRequest)> {
+    use quorate_core::cluster::RELIABLE_LINKS;
+    use quorate_core::model::{InFlightAtCrash, WithinSteps};
+
+    checked.outcome()?.caveats.iter().find(|caveat| caveat.text == RELIABLE_LINKS)?;
+    proved_progress(checked).first()?;
+
+    let instance = checked.check.instance.edit_environment(entry, |Environment { crashes, .. }| {
+        if crashes.in_flight == InFlightAtCrash::Unstated {
+            crashes.in_flight = InFlightAtCrash::Either;
+        }
+        if crashes.within_steps == WithinSteps::Unstated {
+            crashes.within_steps = WithinSteps::Messages;
+        }
+    });
+    Some((RELIABLE_LINKS.to_owned(), checked.check.with_instance(instance)))
+}
+
 /// Each premise about the faults of a check, with the check that does without it.
 #[cfg(feature = "commands")]
 pub(crate) fn lifted_checks(checked: &CheckResult, entry: &dyn Entry) -> Vec<(String, CheckRequest)> {
-    with_all_crashing(&checked.check, entry).into_iter().chain(with_lasting_faults(checked, entry)).collect()
+    let of_model = with_lossy_crashes(checked, entry).into_iter().chain(with_all_crashing(&checked.check, entry));
+    of_model.chain(with_lasting_faults(checked, entry)).collect()
 }
 
 fn command_of(check: &CheckRequest, entry: &dyn Entry) -> String {

@@ -93,6 +93,8 @@ pub enum Command {
     Sync(String),
     /// Record the next fact of this step. Only its place among the commands matters, if a crash interrupts the step.
     Record,
+    /// It records here that a call begins. That is no effect, so no crash separates it from the commands before it.
+    Invoke,
     /// The step passes a bound of the model, so the search does not take it.
     Cut,
 }

@@ -127,10 +127,8 @@ pub struct Outline {
 /// What a protocol assumes of its messages when a node crashes.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Premises {
-    /// They wait for a node that is down.
+    /// They wait for a node that is down, and those of one step are sent together with its last save.
     pub(crate) has_reliable_links: bool,
-    /// Those of one step are sent together with its last save.
-    pub(crate) has_atomic_sends: bool,
     /// Some are [sent again](crate::model::Retransmission) until they have an effect.
     pub(crate) has_retransmission: bool,
 }

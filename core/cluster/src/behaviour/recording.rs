@@ -27,7 +27,7 @@ pub trait Recording {
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32>;
 
     /// The facts of a step and of the crash that interrupts it. `recorded` is the number of
-    /// [`Record`](super::Command::Record) commands before the crash. A protocol without such commands ignores it.
+    /// the commands `Record` and `Invoke` before the crash. A protocol without such commands ignores it.
     fn observe_interrupted(&self, steps: &[StepView<'_>], _recorded: usize) -> Option<u32> {
         self.observe(steps)
     }

@@ -184,6 +184,7 @@ fn choice(data: &Data, key: &str, options: &dyn AnyValue, option_count: usize) -
         ChoiceKey::Sync(part) => return Command::Sync(part.to_owned()),
         ChoiceKey::EndsSession(client) => return Command::EndsSession { client },
         ChoiceKey::Fact => return Command::Record,
+        ChoiceKey::Invocation => return Command::Invoke,
         decoded => decoded == ChoiceKey::Save,
     };
     let options = data.number(Kind::Options, options);
@@ -562,8 +563,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
             add(Declaration::FallibleHistory);
         }
         add(Declaration::Premises(Premises {
-            has_reliable_links: P::ASSUMES_RELIABLE_LINKS,
-            has_atomic_sends: P::ASSUMES_ATOMIC_SENDS,
+            has_reliable_links: self.0.assumes_reliable_links(),
             has_retransmission: P::RETRANSMISSION.is_some(),
         }));
         if P::HAS_TASKS {

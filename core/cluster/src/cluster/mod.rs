@@ -302,7 +302,7 @@ mod verify;
 mod withheld;
 mod words;
 
-pub use self::withheld::{ATOMIC_SENDS, RELIABLE_LINKS};
+pub use self::withheld::RELIABLE_LINKS;
 pub use actors::real_form;
 pub use any::AnyCluster;
 pub use dynamic::DynamicEntry;

@@ -22,10 +22,8 @@ use super::steps::Steps;
 use crate::behaviour::MessageReading;
 use crate::model::{Breadth, Environment, InFlightAtCrash, NetworkKind, WithinSteps};
 
-/// The premise of a protocol that [assumes reliable links](crate::model::Protocol::ASSUMES_RELIABLE_LINKS).
-pub const RELIABLE_LINKS: &str = "messages wait for a crashed node";
-/// The premise of a protocol that [assumes atomic sends](crate::model::Protocol::ASSUMES_ATOMIC_SENDS).
-pub const ATOMIC_SENDS: &str = "no crash keeps back a message of a step";
+/// The premise of a protocol that [assumes reliable links](crate::model::Protocol::assumes_reliable_links).
+pub const RELIABLE_LINKS: &str = "no crash loses a message";
 const ONE_SESSION: &str = "a request of a session is served before its client's next connection, or never";
 
 /// What the calls so far could have done differently with more steps.
@@ -69,12 +67,12 @@ pub(super) fn widest_environment(steps: &Steps) -> Option<Environment> {
 /// What the model's own statements leave out at every breadth.
 pub(super) fn premises(steps: &Steps) -> impl Iterator<Item = Caveat> {
     let crashes = &steps.rules().environment().crashes;
-    let declared = steps.graphs().behaviour().outline().premises;
-    let may_crash = crashes.total.allows_any();
+    let is_left_to_model =
+        crashes.in_flight == InFlightAtCrash::Unstated || crashes.within_steps == WithinSteps::Unstated;
+    let has_reliable_links = steps.graphs().behaviour().outline().premises.has_reliable_links;
 
     let premises = [
-        (may_crash && declared.has_reliable_links && crashes.in_flight == InFlightAtCrash::Unstated, RELIABLE_LINKS),
-        (may_crash && declared.has_atomic_sends && crashes.within_steps == WithinSteps::Unstated, ATOMIC_SENDS),
+        (crashes.total.allows_any() && is_left_to_model && has_reliable_links, RELIABLE_LINKS),
         (steps.words().has_session_request(), ONE_SESSION),
     ];
     premises.into_iter().filter(|(is_made, _)| *is_made).map(|(_, premise)| Caveat::new(Kind::Assumes, premise))

@@ -52,10 +52,8 @@ pub(crate) struct Declared {
     pub(crate) default_late: Option<u32>,
     connections: Vec<Connection>,
     pools: Vec<RolePair>,
-    /// Whether it assumes that the messages to a crashed node wait for its restart.
+    /// Whether it assumes that no crash loses a message.
     pub(crate) reliable_links: bool,
-    /// Whether it assumes that the messages of a step are sent together with its last save.
-    pub(crate) atomic_sends: bool,
     /// The roles whose nodes learn the number of each restart.
     pub(crate) counts_restarts: Vec<String>,
     /// Whether no number of a restart comes twice, even with unlimited crashes.

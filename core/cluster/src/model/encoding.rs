@@ -5,6 +5,7 @@
 pub(crate) const SAVE_KEY: &str = "try_save()";
 pub(crate) const SYNC_PREFIX: &str = "sync() ";
 const FACT_KEY: &str = "record()";
+const INVOCATION_KEY: &str = "invoke()";
 const SESSION_PREFIX: &str = "ends_session() ";
 
 /// What the key of a choice stands for. Disk commands are choices, so that an actor that uses them is still a valid
@@ -21,6 +22,8 @@ pub enum ChoiceKey<'a> {
     EndsSession(usize),
     /// The handler records its next fact here. It has no options.
     Fact,
+    /// The same for the fact that a call begins.
+    Invocation,
 }
 
 impl<'a> ChoiceKey<'a> {
@@ -34,6 +37,7 @@ impl<'a> ChoiceKey<'a> {
             Some(part) => Self::Sync(part),
             None if key == SAVE_KEY => Self::Save,
             None if key == FACT_KEY => Self::Fact,
+            None if key == INVOCATION_KEY => Self::Invocation,
             None => Self::Own(key),
         }
     }
@@ -44,6 +48,7 @@ impl<'a> ChoiceKey<'a> {
             Self::Own(key) => key.to_owned(),
             Self::Save => SAVE_KEY.to_owned(),
             Self::Fact => FACT_KEY.to_owned(),
+            Self::Invocation => INVOCATION_KEY.to_owned(),
             Self::Sync(part) => [SYNC_PREFIX, part].concat(),
             Self::EndsSession(client) => format!("{SESSION_PREFIX}{client}"),
         }

@@ -90,13 +90,13 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// names a network changes that.
     const ORDERS_ONLY_CONNECTIONS: bool = false;
 
-    /// Whether the protocol assumes that the messages to a crashed node wait for its restart. Otherwise each may be lost. A
-    /// result names this assumption, and `in_flight = "either"` lifts it.
-    const ASSUMES_RELIABLE_LINKS: bool = false;
-
-    /// Whether the protocol assumes that no crash comes between the last save of a step and its messages, or between those.
-    /// A result names this assumption, and `within_steps = "messages"` lifts it.
-    const ASSUMES_ATOMIC_SENDS: bool = false;
+    /// Whether the protocol assumes that no crash loses a message. The messages to a crashed node then wait for its restart,
+    /// and those of a step are sent together with its last save. A result names this assumption.
+    ///
+    /// A check lifts its first half with `in_flight = "either"`, and its second half with `within_steps = "messages"`.
+    fn assumes_reliable_links(&self) -> bool {
+        false
+    }
 
     /// A perfect failure detector for nodes that stay down: the message that such a node sends to all others as it
     /// crashes. A node that restarts can send it in `on_start`.

@@ -156,6 +156,11 @@ fn value_of(command: &Command) -> Option<(Kind, u32)> {
         Command::SetTimer { timer, .. } | Command::CancelTimer(timer) => Some((Kind::Timer, timer)),
         Command::Choose { options, .. } => Some((Kind::Options, options)),
         Command::Save(storage) => Some((Kind::Storage, storage)),
-        Command::Await { .. } | Command::EndsSession { .. } | Command::Sync(_) | Command::Record | Command::Cut => None,
+        Command::Await { .. }
+        | Command::EndsSession { .. }
+        | Command::Sync(_)
+        | Command::Record
+        | Command::Invoke
+        | Command::Cut => None,
     }
 }

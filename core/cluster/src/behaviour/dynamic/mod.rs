@@ -217,7 +217,8 @@ impl Dynamic {
             Effect::Cut => Some(Command::Cut),
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
-            Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) => Some(Command::Record),
+            Effect::Record(_) | Effect::Return(_) => Some(Command::Record),
+            Effect::Invoke(_) => Some(Command::Invoke),
             Effect::Note(_) | Effect::Caveat(_) => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
@@ -300,11 +301,7 @@ impl Behaviour for Dynamic {
         }
         let declared = &self.code.code.description().0;
         declared.marks.iter().for_each(|mark| add(Declaration::Mark(*mark)));
-        add(Declaration::Premises(Premises {
-            has_reliable_links: declared.reliable_links,
-            has_atomic_sends: declared.atomic_sends,
-            has_retransmission: false,
-        }));
+        add(Declaration::Premises(Premises { has_reliable_links: declared.reliable_links, has_retransmission: false }));
         add(Declaration::Tasks);
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);

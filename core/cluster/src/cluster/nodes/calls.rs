@@ -365,7 +365,7 @@ impl NodeGraphs {
                 // The handler has passed a bound of the model, so its step will have no successor.
                 Command::Cut => after.pace = Pace::Cut,
                 // These only mark a position among the commands: of a fact, or after a timer.
-                Command::Record | Command::EndsSession { .. } => {}
+                Command::Record | Command::Invoke | Command::EndsSession { .. } => {}
             }
         }
 

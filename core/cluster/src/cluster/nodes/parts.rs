@@ -5,7 +5,8 @@
 //! leave any subset of them; those to one receiver keep their order. This makes the rule independent of the names of
 //! nodes, too. With power failures, a sync counts as a save.
 //!
-//! A save or a fact is *late* if it follows another effect. A sync is late only if it follows a send or a fact.
+//! A save or a fact is *late* if it follows another effect. A sync is late only if it follows a send or a fact. The
+//! record that a call begins is no effect: a node that has acted on a call has been invoked.
 //!
 //! # Example
 //!
@@ -48,19 +49,20 @@ struct Stage {
     stored: NodeState,
     /// What the earlier stages have sent.
     sent_earlier: Vec<u32>,
-    recorded_earlier: usize,
     sends: Vec<(usize, u32)>,
-    /// For each of its facts, the number of its sends before that.
-    facts: Vec<usize>,
+    facts: Vec<Fact>,
+    /// How many facts and invocations are recorded at its end, with those of earlier stages.
+    recorded: usize,
     /// Whether the save or sync that ends it is late, even without any fact.
     ends_late: bool,
 }
 
-impl Stage {
-    /// The number of facts at its end.
-    fn recorded(&self) -> usize {
-        self.recorded_earlier + self.facts.len()
-    }
+/// The place of a fact that is an effect.
+struct Fact {
+    /// How many messages its stage has sent before it.
+    send_count: usize,
+    /// How many facts and invocations are recorded before it.
+    recorded: usize,
 }
 
 /// The commands of a handler, divided at each write.
@@ -69,10 +71,10 @@ pub(super) struct Stages(Vec<Stage>);
 impl Stages {
     /// `stored` has the storage before the step, and `write` applies a command.
     pub(super) fn new(commands: &[Command], stored: NodeState, write: impl Fn(&mut NodeState, &Command)) -> Self {
-        let stage = |stored, sent_earlier, recorded_earlier| Stage {
+        let stage = |stored, sent_earlier, recorded| Stage {
             stored,
             sent_earlier,
-            recorded_earlier,
+            recorded,
             sends: Vec::new(),
             facts: Vec::new(),
             ends_late: false,
@@ -83,9 +85,12 @@ impl Stages {
         for command in commands {
             match command {
                 Command::Send { to, message } => current.sends.push((*to, *message)),
-                Command::Record => current.facts.push(current.sends.len()),
+                Command::Record => {
+                    current.facts.push(Fact { send_count: current.sends.len(), recorded: current.recorded })
+                }
                 _ => {}
             }
+            current.recorded += usize::from(matches!(command, Command::Record | Command::Invoke));
 
             // Saving the stored value again has no effect. Neither has a sync without new writes.
             let mut written = current.stored;
@@ -93,7 +98,7 @@ impl Stages {
             if written != current.stored {
                 let sent = [&current.sent_earlier[..], &messages(&current.sends)].concat();
                 current.ends_late = !sent.is_empty() || !stages.is_empty() && matches!(command, Command::Save(_));
-                let next = stage(written, sent, current.recorded());
+                let next = stage(written, sent, current.recorded);
                 stages.push(std::mem::replace(&mut current, next));
             }
         }
@@ -109,7 +114,7 @@ impl Stages {
     /// Whether a fact follows another effect, or precedes a save.
     pub(super) fn has_late_fact(&self) -> bool {
         match &self.0[..] {
-            [only] => only.facts.len() > 1 || only.facts.first().is_some_and(|send_count| *send_count > 0),
+            [only] => only.facts.len() > 1 || only.facts.first().is_some_and(|fact| fact.send_count > 0),
             all => all.iter().any(|stage| !stage.facts.is_empty()),
         }
     }
@@ -133,7 +138,7 @@ impl Stages {
             for subset in subsets {
                 // These two are the ordinary crashes before and after the step.
                 let is_nothing = ix == 0 && subset.is_empty() && recorded == 0;
-                let is_everything = ix == last && subset.len() == stage.sends.len() && recorded == stage.recorded();
+                let is_everything = ix == last && subset.len() == stage.sends.len() && recorded == stage.recorded;
                 if !is_nothing && !is_everything {
                     let [sent, issued] = [subset, messages(sends)].map(|own| [&stage.sent_earlier[..], &own].concat());
                     parts.push(Part { stored: stage.stored, sent, issued, recorded, has_saved_all: ix == last });
@@ -142,15 +147,18 @@ impl Stages {
         };
 
         for (ix, stage) in self.0.iter().enumerate() {
-            let is_late = stage.ends_late || rules.separates_facts && stage.recorded() > 0;
+            let follows_fact = self.0[..=ix].iter().any(|stage| !stage.facts.is_empty());
+            let is_late = stage.ends_late || rules.separates_facts && follows_fact;
             if rules.points > Points::LateSaves || rules.points == Points::LateSaves && is_late {
-                add(ix, &stage.sends, stage.recorded());
+                add(ix, &stage.sends, stage.recorded);
             }
         }
 
         for (ix, stage) in self.0.iter().enumerate().filter(|_| rules.separates_facts) {
-            for (recorded, send_count) in (stage.recorded_earlier..).zip(&stage.facts) {
-                add(ix, &stage.sends[..*send_count], recorded);
+            // Before the first effect, a crash is the same as one before the step.
+            let is_first = ix == 0 && stage.facts.first().is_some_and(|fact| fact.send_count == 0);
+            for fact in &stage.facts[usize::from(is_first)..] {
+                add(ix, &stage.sends[..fact.send_count], fact.recorded);
             }
         }
         parts
@@ -264,5 +272,7 @@ mod tests {
         assert_eq!(cuts(&[Command::Record, Command::Record]), [(Some(0), vec![], 1)]);
         assert_eq!(cuts(&[send(1, 7), Command::Record]), [(Some(0), vec![7], 0)]);
         assert!(cuts(&[Command::Record, send(1, 7)]).is_empty());
+        assert!(cuts(&[Command::Invoke, Command::Save(1), Command::Invoke]).is_empty());
+        assert!(cuts(&[Command::Invoke, Command::Record]).is_empty());
     }
 }

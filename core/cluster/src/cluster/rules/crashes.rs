@@ -49,7 +49,7 @@ impl CrashRules {
         let points = match crashes.within_steps {
             WithinSteps::Never => Points::None,
             WithinSteps::Unstated | WithinSteps::LateSaves if is_first => Points::None,
-            WithinSteps::Unstated if has_all && !outline.premises.has_atomic_sends => Points::Messages,
+            WithinSteps::Unstated if has_all && !outline.premises.has_reliable_links => Points::Messages,
             WithinSteps::Unstated | WithinSteps::LateSaves => Points::LateSaves,
             WithinSteps::Saves => Points::Saves,
             WithinSteps::Messages => Points::Messages,

@@ -9,7 +9,7 @@
 //! | `COMMIT` | commits | finds no transaction | belongs to the session |
 //! | `BEGIN` | is undone | opens a transaction that the client does not know of | belongs to the session |
 //!
-//! So a request can be late where the server ends in the same state in both orders. That is tested when the notice overtakes
+//! So a request can be late where it does the same in both orders, and the server ends in the same state. That is tested when the notice overtakes
 //! it, and again when it arrives: by then the client may have opened another transaction, which is none of this request.
 //! A request that belongs to the session arrives before the notice, or is lost.
 
@@ -49,18 +49,22 @@ impl Words {
         self.has_session_request.load(Ordering::Relaxed)
     }
 
-    /// Whether a request and the notice of its sender leave `node` in the same state in either order.
+    /// Whether a request does the same before and after the notice of its sender, and both orders end in one state.
     fn is_outside_session(&self, node: usize, state: u32, request: u32) -> bool {
         let Some(notice) = self.graphs.channels().notice(node, self.graphs.sender(node, request)) else { return true };
+        let effect = |state, message| self.graphs.effect(node, state, NodeEvent::Deliver(message));
+        let is_going = |state| self.graphs.state(node, state).is_going();
 
-        // A handler may fail or pass a bound, and the node then takes no further message.
-        let after = |state: u32, message: u32| match self.graphs.state(node, state).is_going() {
-            true => self.graphs.effect(node, state, NodeEvent::Deliver(message)).state,
-            false => state,
-        };
-        let served = after(state, request);
+        // A handler that fails or passes a bound must be able to run, so that a search reports it.
+        let in_session = effect(state, request);
+        let closed = effect(state, notice).state;
+        if !is_going(in_session.state) || !is_going(closed) {
+            return true;
+        }
 
-        // A request that does so itself must be able to arrive, so that a search reports it.
-        !self.graphs.state(node, served).is_going() || after(served, notice) == after(after(state, notice), request)
+        let outside = effect(closed, request);
+        (&in_session.sends, in_session.facts) == (&outside.sends, outside.facts)
+            && (in_session.state == state) == (outside.state == closed)
+            && effect(in_session.state, notice).state == outside.state
     }
 }

@@ -246,7 +246,7 @@ impl Default for Crashes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WithinSteps {
-    /// As with [`Messages`](Self::Messages), unless the protocol declares that its sends are atomic. Most properties
+    /// As with [`Messages`](Self::Messages), unless the protocol assumes reliable links. Most properties
     /// cannot notice most of these crashes, so the first search of a check [lacks them](Breadth).
     #[default]
     Unstated,
@@ -266,7 +266,7 @@ pub enum WithinSteps {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum InFlightAtCrash {
-    /// As with [`Either`](Self::Either), unless the protocol declares reliable links. They are then kept.
+    /// As with [`Either`](Self::Either), unless the protocol assumes reliable links. They are then kept.
     #[default]
     Unstated,
     /// Each of them is lost, or waits until the node restarts.

@@ -340,6 +340,8 @@ pub(in crate::trace) fn happening(action: &Action) -> String {
         Action::LoseSaves { node, saves } => format!("{node}, and its last {saves} saves are lost"),
         Action::CrashWithin { node, step, .. } => {
             format!("{node}, before the end of this step: {step} {}", action.progress())
+                .trim_end_matches(" ()")
+                .to_owned()
         }
         Action::TearSave { node, storage } => format!("{node}, and its storage is left as {storage}"),
         Action::FailSave { node, choice } => {

@@ -182,6 +182,7 @@ fn effects(graphs: &NodeGraphs, response: &Response) -> Vec<Effect> {
         | Command::CancelTimer(_)
         | Command::Sync(_)
         | Command::Cut
+        | Command::Invoke
         | Command::Record => None,
     };
     reaction.commands.iter().filter_map(effect).collect()
