@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::cargo;
 use super::config::Configuration;
 use super::direct::{self, Built, Sources};
 use super::error::{BuildError, NeedsCargo};
 use super::package::{MANIFEST, Package, WITHOUT_ORIGINAL};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
+use super::{cargo, clock, flags};
 use crate::text::file_kind::is_rust;
 use crate::text::visible::visible;
 
@@ -77,16 +77,31 @@ impl Code {
 
     /// Compiles what has changed. A fork gets the copy of its original only if the command `needs_original`.
     pub(crate) fn build(&self, needs_original: bool, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
-        let direct = self.build_directly(&self.path().to_string_lossy(), needs_original, tools)?;
-        let Self::Crate(package) = self else { return Ok(direct.expect("a file needs no cargo")) };
+        let configuration = Configuration::read(self.folder(), tools.variables);
+        flags::require_checks(&configuration, matches!(self, Self::Crate(_)))?;
 
+        let direct = self.build_directly(&self.path().to_string_lossy(), needs_original, tools)?;
         let mut built = direct.or_else(|reason| {
+            let Self::Crate(package) = self else { unreachable!("a file needs no cargo") };
             let name = Some(package.name()).filter(|name| !name.is_empty()).unwrap_or("the crate");
             tools.note(&visible(&format!("cargo builds {name}, because {reason}")));
             cargo::build(package, tools)
         })?;
-        built.variables.extend(Configuration::read(&package.folder, tools.variables).environment());
+        if let Self::Crate(_) = self {
+            built.variables.extend(configuration.environment());
+        }
+
+        clock::require_no_reads(&self.own_sources(&built))?;
         Ok(built)
+    }
+
+    /// The files in Rust that `built` was compiled from, without those of other crates.
+    fn own_sources(&self, built: &Built) -> Vec<PathBuf> {
+        let is_own = |file: &Path| match self {
+            Self::Crate(package) => file.ancestors().find(|it| it.join(MANIFEST).is_file()) == Some(&package.folder),
+            Self::File(_) => true,
+        };
+        built.sources.iter().filter(|file| is_rust(file) && is_own(file)).cloned().collect()
     }
 
     /// Compiles into the cache's folder for `key`. `None` for a crate that needs cargo.

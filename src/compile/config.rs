@@ -74,6 +74,27 @@ impl<'a> Configuration<'a> {
         all
     }
 
+    /// Each list of flags for the compiler, after the variable or the file that has it. A platform's list is among
+    /// them, unless the platform is that of another processor.
+    pub(super) fn flags(&self) -> Vec<(String, String)> {
+        let is_possible = |target: &str| target.starts_with("cfg(") || target.starts_with(std::env::consts::ARCH);
+        let is_of_flags = |name: &str| match name.strip_circumfix("CARGO_TARGET_", "_RUSTFLAGS") {
+            Some(target) => is_possible(&target.to_lowercase()),
+            None => ["RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_RUSTFLAGS"].contains(&name),
+        };
+        let mut all = Vec::from_iter(self.variables.clone().into_iter().filter(|(name, _)| is_of_flags(name)));
+
+        for (file, document) in self.files.iter().filter_map(|(file, document)| Some((file, document.as_ref()?))) {
+            let targets = document.get("target").and_then(Item::as_table_like).into_iter().flat_map(|it| it.iter());
+            let tables = targets.filter(|(target, _)| is_possible(target)).map(|(_, table)| table);
+            for flags in tables.chain(document.get("build")).filter_map(|table| table.get("rustflags")) {
+                let listed = flags.as_array().into_iter().flatten().filter_map(|flag| flag.as_str());
+                all.push((file.display().to_string(), Vec::from_iter(listed.chain(flags.as_str())).join(" ")));
+            }
+        }
+        all
+    }
+
     /// Requires that the compiler alone builds what cargo would. `host` is the compiler's platform.
     ///
     /// # Errors

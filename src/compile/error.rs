@@ -43,6 +43,17 @@ pub(crate) enum BuildError {
         "its `main` does not pass the command line on to quorate: `list --output json` prints no protocols\n{errors}"
     )]
     NoCommandLine { errors: String },
+    #[error(
+        "{place} has `-C {option}`, so quorate could miss an overflow, a failed `debug_assert!` or a panic\n  \
+         remove that flag for this command"
+    )]
+    HarmfulFlag { option: String, place: String },
+    #[error(
+        "`{item}` in {} reads the wall clock with `{call}`, and a check does not let that time pass\n  \
+         use a timer, or count the ticks of timed mode in `on_tick`",
+        file.display()
+    )]
+    ReadsClock { file: PathBuf, item: String, call: String },
     #[error("cannot use {}: {error}", path.display())]
     File { path: PathBuf, error: io::Error },
     #[error("the disk that has {} is full; free some space there", .0.display())]

@@ -27,16 +27,19 @@
 //! | `direct`, `inputs` | the calls of the compiler; rule 3 |
 //! | `allocator` | the allocator of a design |
 //! | `cargo` | builds through cargo; rule 3 for those |
+//! | `flags`, `clock` | what is refused: flags that turn off a check; a model that reads the wall clock |
 //! | `tools`, `cache`, `error` | running the compiler and cargo; the folders of builds; what can go wrong |
 
 mod allocator;
 mod cache;
 mod cargo;
+mod clock;
 mod code;
 mod config;
 mod direct;
 mod engine;
 mod error;
+mod flags;
 mod inputs;
 mod manifest;
 mod outline;
