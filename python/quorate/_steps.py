@@ -85,7 +85,7 @@ def step(request: Json) -> Json:
     if me._role._is_store:
         return _outcome_of_store(request, node, loop)
     outcome = verified(request, {"state": _state(node, loop), "effects": checked_effects()})
-    _raise_forgotten(node, loop, is_partial="partial" in request)
+    outcome["effects"] += _raise_forgotten(node, loop, is_partial="partial" in request)
     # A client library that this step has made wakes all tasks.
     if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
         outcome["touched"] = [encode(key) for key in loop.touched]
@@ -98,22 +98,30 @@ def _store_of_own_step(value: Json) -> Any:
     return decode(fields.get("~store"))
 
 
-def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> None:
-    """Raises the exception of a task that is still held, if nothing can receive it any more."""
+def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> list[list[str]]:
+    """Raises the exception of a task that is still held, if nothing can receive it any more.
+
+    Returns a caveat for each one that later code may receive.
+    """
+    caveats = []
     for failed, place in list(loose.values()):
         if not isinstance(failed, Future) or failed.raised_at is None or settings.has_former_orders():
             continue
         found = receipt(failed, node, loop.tasks.values())
         if found is Receipt.POSSIBLE:
+            caveats.append(["caveat", "kept-failure", type(failed.error).__name__])
+        if found in (Receipt.AWAITED, Receipt.POSSIBLE):
             continue
 
         # A task that this step lacks may receive it.
         if is_partial:
-            return loop.touch()
+            loop.touch()
+            break
         if found is Receipt.UNKNOWN:
             problem = f"this task fails with {type(failed.error).__name__}, and no code clearly receives that"
             refuse_at(place, f"{problem}; catch it in the task, or `await` the field that keeps the task")
         failed.dropped(place)
+    return sorted(caveats)
 
 
 def _outcome_of_unawaited(request: Json) -> Json | None:

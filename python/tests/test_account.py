@@ -331,9 +331,9 @@ class Green(Reports):
         self.assertIn("as expected, with 1 warning", reports["markdown"].splitlines()[0])
         self.assertNotIn("warning", "".join(self.reports("check model.py", 0)[it] for it in ("text", "markdown")))
 
-    def test_an_assumption_that_rules_out_every_step_is_a_warning(self) -> None:
+    def test_an_assumption_that_rules_out_every_step_is_an_error(self) -> None:
         self.model(SWITCH)
-        self.assert_in_every_format(self.reports("check model.py --assume frozen", 0), "no node takes a step")
+        self.assert_in_every_format(self.reports("check model.py --assume frozen", 3), "no node takes a step")
         self.assertNotIn("no node takes", self.quorate("check model.py --assume outside --property bounded", 0))
 
     def test_a_model_without_a_property_is_undecided(self) -> None:
@@ -407,7 +407,8 @@ class Green(Reports):
         self.assert_in_every_format(self.reports(command, 0), "not seen to happen: corrupt")
 
     def test_a_fault_that_never_happened_is_a_warning(self) -> None:
-        self.quorate("check model.py -p times=0 --loss 1", 0, "warning: allowed, but never happened: drop")
+        command = "check model.py -p times=0 --loss 1 --allow not-tested"
+        self.quorate(command, 0, "warning: allowed, but never happened: drop")
         self.assertNotIn("never happened", self.quorate("check model.py --loss 1", 0))
 
     def test_the_summary_of_many_checks_counts_the_undecided_ones(self) -> None:

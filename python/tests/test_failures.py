@@ -64,6 +64,24 @@ class Failures(Case):
         ):
             self.check(body, 0)
 
+    def test_an_exception_whose_receiver_does_not_run_is_undecided(self) -> None:
+        never = "await until(lambda: self.by_key)"
+        for body in (
+            f"self.job = spawn(WORK)\n{never}\nawait self.stop()",
+            f"job = spawn(WORK)\n{never}\nawait self.join(job)",
+            "self.job = spawn(WORK)\nwhile not self.by_key: await disk.ping()\nawait self.stop()",
+            f"self.job = spawn(WORK)\nif await choose(True, False): {never}\nawait self.stop()",
+            f"self.jobs = [spawn(WORK), spawn(WORK)]\nawait self.join(self.jobs[0])\n{never}\nawait self.jobs[1]",
+        ):
+            self.check(body, 3, "a run never receives the exception of worker at model.py:")
+
+    def test_a_fault_or_a_reduction_does_not_hide_a_receiver_that_does_not_run(self) -> None:
+        self.model(WORKER.format(body="        self.job = spawn(self.work())\n        worker.stop()"))
+        for search in ("full", "commuting"):
+            with self.subTest(search):
+                self.assertNotIn("failed task", self.quorate(f"check model.py --search {search}", 0))
+                self.quorate(f"check model.py --search {search} --loss 1", 3, "a run never receives the exception")
+
     def test_a_task_that_only_escapes_is_refused(self) -> None:
         for body in (
             "self.by_key = {1: spawn(WORK), 2: 0}\nwhile True:\n    await sleep()\n    max(self.by_key[2], 1)",

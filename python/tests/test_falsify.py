@@ -102,6 +102,15 @@ class Falsify(Case):
     def test_a_proof_by_a_reduction_has_the_same_flags(self):
         self.assertEqual(self.flagged(SLIPS[:2] + CORRECT[:2], options="--search commuting"), SLIPS[:2])
 
+    def test_a_test_that_gives_up_says_so(self) -> None:
+        unfinished = "the test whether p0 can fail did not finish"
+        self.properties(["for _ in range(2000):\n    assert a.term < 500"])
+        self.quorate("check model.py --deny warnings", 3, unfinished)
+
+        # Each call takes milliseconds, in one line. The test would need minutes for all properties.
+        self.properties(["assert a.term < sum(range(1_000_000))"] * 4)
+        self.quorate("check model.py --max-time 5s", 0, unfinished, "whether p3 can fail did not finish")
+
     def test_the_report_names_the_line_the_field_and_what_is_ruled_out(self):
         self.properties([SLIPS[3], CORRECT[1]])
         texts = "`forgotten` never changes [cannot-fail]", f"model.py:38 {SLIPS[3]}", "but p0 may test nothing"

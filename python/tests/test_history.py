@@ -40,6 +40,62 @@ class Client(Node):
 Client.one()
 """
 
+OVERLAPPING = """
+class Register(Sequential):
+    value = 0
+    def read(self): return self.value
+    def write(self, value): self.value = value
+calls = linearizable(Register)
+class Server(Node):
+    value = 0
+    def put(self, value): self.value = value
+    def get(self): return self.value
+    def stale(self): return 0
+class Client(Node):
+    async def _write(self):
+        calls.invoke(Register.write, 1)
+        await server.put(1)
+        calls.returned()
+    async def _read(self, is_stale=False):
+        calls.invoke(Register.read)
+        calls.returned(await (server.stale() if is_stale else server.get()))
+    async def _begin(self):
+        calls.invoke(Register.read)
+        await sleep()
+    async def run(self):
+        {body}
+server, clients = Server.one(), Client.many({count}, symmetric=True)
+"""
+
+
+class OverlappingCalls(Case):
+    def check(self, body: str, code: int, *texts: str, count: int = 1, options: str = "") -> None:
+        with self.subTest(body=body, options=options):
+            self.model(OVERLAPPING.format(body=body, count=count))
+            self.quorate(f"check model.py {options}", code, *texts)
+
+    def test_each_task_gets_its_own_answer(self) -> None:
+        self.check("await gather(self._write(), self._read(), self._read())", 0)
+        self.check("job = spawn(self._write()); await self._read(); await job; await self._read()", 0)
+        for options in ("--search full", "--search reduced", "--reduce symmetry"):
+            self.check("await gather(self._write(), self._read())", 0, count=2, options=options)
+
+    def test_a_call_that_is_overtaken_precedes_those_after_its_return(self) -> None:
+        # The write returns only after the first read has begun.
+        body = "calls.invoke(Register.write, 1); job = spawn(self._read()); await server.put(1); await job"
+        self.check(f"{body}; calls.returned(); await self._read()", 0)
+        self.check(f"{body}; calls.returned(); await self._read(True)", 1, "write(value=1) -> ", "read() -> 0")
+
+    def test_a_call_that_is_overtaken_is_judged_itself(self) -> None:
+        body = "await self._write(); calls.invoke(Register.read); await spawn(self._read()); calls.returned(ANSWER)"
+        self.check(body.replace("ANSWER", "1"), 0)
+        self.check(body.replace("ANSWER", "0"), 1, "linearizable is violated")
+
+    def test_an_answer_that_may_belong_to_two_calls_is_refused(self) -> None:
+        self.check("calls.invoke(Register.write, 1); calls.invoke(Register.read)", 2, "cannot tell which one returns")
+        self.check("await gather(self._begin(), self._begin()); calls.returned(0)", 2, "must record its own answer")
+        self.check("await spawn(self._begin()); calls.returned(0)", 0)
+
 
 class Histories(Case):
     def test_a_crash_within_a_step_keeps_the_facts_before_the_unfinished_save(self):

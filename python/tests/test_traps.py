@@ -142,7 +142,7 @@ class Traps(Case):
         for body, code, texts in (("seen.append(1)", REFUSED, ["outside of the state"]), ("len(seen)", HOLDS, [])):
             self.model(f"""
                 class Server(Node):
-                    def start(self): self.me.put()
+                    def start(self): self.set_timer(self.put)
                     def put(self, seen=[]): {body}
                 server = Server.one()
                 @always

@@ -85,8 +85,8 @@ class Unreached(Case):
             CHECKS, SPARES, STRIDE = param("checks", True), param("spares", 1, 0), param("stride", 1)
             class Server(Node):
                 count = 0
-                def start(self):
-                    self.count += STRIDE
+                async def run(self):
+                    self.count += await choose(STRIDE, STRIDE)
                     if CHECKS and self.count > 9:
                         self.count = 0
                     if self.count > 1:

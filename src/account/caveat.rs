@@ -99,6 +99,10 @@ impl ReportedCaveat {
                 reported.lines = Some(lines.clone());
                 reported.quotes.push(lines.clone());
             }
+            Some(Subject::UnfinishedTest(_)) => {
+                let help = "allow more time, make the property cheaper, or add a deviation that breaks it";
+                reported.help = Some(help.to_owned());
+            }
             Some(Subject::Vacuous { reason: Vacuity::GoalAtStart, .. }) => {
                 let help = "make the goal false at the start, or use `eventually_always` or `leads_to`";
                 reported.help = Some(help.to_owned());

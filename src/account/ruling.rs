@@ -13,7 +13,8 @@
 //! |---|---|
 //! | a proof rests on something that quorate chose or only tested | the check asks for that reduction |
 //! | a property is not tested that is selected or expected to hold, or no property is | `not_tested` of the spec gives a reason |
-//! | the deviations never acted | the same |
+//! | the assumptions rule out every step | |
+//! | the deviations never acted | `not_tested` of the spec gives a reason |
 //! | the model has no property | `handlers-behave` is named, or the check compares locked counts |
 //! | the chosen search cannot decide a property | the check expects that |
 //! | an edit breaks a property in an instance that the spec lacks | |
@@ -23,7 +24,7 @@ use quorate_core::cluster::HANDLERS_BEHAVE;
 use quorate_core::engine::{Method, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::system::PropertyCard;
-use quorate_core::system::caveats::{Caveat, Kind, Level, Omission};
+use quorate_core::system::caveats::{Caveat, Kind, Level, Omission, Subject};
 
 use super::caveat::ReportedCaveat;
 use super::phrases::subject;
@@ -100,6 +101,7 @@ impl<'a> Claims<'a> {
     fn is_undermined_by(&self, caveat: &ReportedCaveat) -> bool {
         let subject = caveat.warning().and_then(Caveat::unexcused_subject);
         match caveat.kind {
+            Kind::NotTested if subject == Some(&Subject::AllSteps) => true,
             Kind::NotTested => subject.and_then(|it| it.property()).is_some_and(|name| self.required.contains(&name)),
             Kind::NeverActed => subject.is_some(),
             Kind::NoProperty => self.check.lock.is_none(),

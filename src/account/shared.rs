@@ -74,6 +74,11 @@ fn refutes(other: &CheckResult, warning: &Caveat, checked: &CheckResult) -> bool
                 && is_proved(&outcome.properties, &outcome.decisions)
                 && !other.has_skipped(lines)
         }
+        Some(Subject::Oversight(Oversight::IdleRole { .. })) => {
+            (is_correct(other) || !is_correct(checked))
+                && is_proved(&outcome.properties, &outcome.decisions)
+                && !outcome.caveats.contains(warning)
+        }
         // A property that is violated somewhere, in a real or in a made-up state, can fail.
         Some(Subject::Assertion { property, lines, is_whole, .. }) => {
             let property_ix = outcome.properties.iter().position(|card| card.name == *property);
@@ -97,9 +102,12 @@ fn can_fail(checked: &CheckResult, property: &str, assertion: Option<&Lines>) ->
 
     let rules_out_a_state = about_property.clone().any(|caveat| caveat.kind == Kind::RulesOut);
     let mut subjects = about_property.map(|caveat| &caveat.subject);
-    let is_idle =
-        subjects.any(|subject| matches!(subject, Subject::Assertion { lines, .. } if Some(lines) == assertion));
-    rules_out_a_state && !is_idle
+    let may_be_idle = subjects.any(|subject| match subject {
+        Subject::Assertion { lines, .. } => Some(lines) == assertion,
+        Subject::UnfinishedTest(_) => assertion.is_some(),
+        _ => false,
+    });
+    rules_out_a_state && !may_be_idle
 }
 
 /// Each caveat of the run once, with the checks that share it. The most severe come first. `standing` is indexed by check.

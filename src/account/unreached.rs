@@ -51,7 +51,7 @@ pub(super) fn merge(checks: &[CheckResult], caveats: &mut [Vec<ReportedCaveat>])
     }
 }
 
-/// Removes the `never-ran` caveats from all checks, and returns their code by protocol and file.
+/// Removes the `never-ran` caveats about lines from all checks, and returns their code by protocol and file.
 fn take_unreached<'a>(
     checks: &'a [CheckResult],
     caveats: &mut [Vec<ReportedCaveat>],
@@ -59,7 +59,7 @@ fn take_unreached<'a>(
     let mut by_file: BTreeMap<(&str, String), UnreachedCode> = BTreeMap::new();
     for (check_ix, own) in caveats.iter_mut().enumerate() {
         let protocol = checks[check_ix].check.instance.protocol.as_str();
-        for caveat in own.extract_if(.., |caveat| caveat.kind == Kind::NeverRan) {
+        for caveat in own.extract_if(.., |caveat| caveat.kind == Kind::NeverRan && caveat.lines.is_some()) {
             let is_unconfirmed = caveat.warning().is_some_and(Caveat::is_unconfirmed);
             let lines = caveat.lines.expect("code that never ran has lines");
 

@@ -11,7 +11,7 @@ use quorate_core::dynamic::{
     Batches, Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, StoreSteps, Term,
 };
 use quorate_core::model::{Edition, NetworkKind, ParamValue};
-use quorate_core::system::caveats::{Certainty, DeclaredCaveat, DeclaredKind};
+use quorate_core::system::caveats::{Certainty, DeclaredCaveat, DeclaredKind, Kind, Subject};
 use quorate_core::system::{
     Breakdown, Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value,
 };
@@ -380,11 +380,18 @@ impl Instance {
                 Effect::TrySave(ends.to_vec().try_into().ok()?)
             }
             ("record", [fact]) => Effect::Record(fact.clone()),
+            ("caller", [caller]) => Effect::Caller(caller.clone()),
             ("invoke", [operation]) => Effect::Invoke(operation.clone()),
             ("return", [answer]) => Effect::Return(answer.clone()),
             ("note", [Term::Text(note)]) => Effect::Note(note.to_string()),
             ("caveat", [Term::Text(kind), Term::Text(text)]) if &**kind == "default-bound" => {
                 Effect::Caveat(Box::new(Caveat::default_bound(&**text).with_certainty(Certainty::Raised)))
+            }
+            ("caveat", [Term::Text(kind), Term::Text(text)]) if &**kind == "kept-failure" => {
+                Effect::Caveat(Box::new(Caveat {
+                    subject: Subject::KeptFailure,
+                    ..Caveat::raised(Kind::Assumes, &**text)
+                }))
             }
             ("caveat", [kind, Term::Text(text)]) => {
                 Effect::Caveat(Box::new(Caveat::raised(parsed::<DeclaredKind>(kind)?.kind(), &**text)))
@@ -553,9 +560,14 @@ impl Handlers for Instance {
 
     /// Made-up states may break the model's code, and that must not cost the verdict.
     fn rejections(&self, condition: &str, values: &dyn Fn() -> Term) -> Option<Rejections> {
-        let request =
-            || Term::record([("op", "falsify".into()), ("condition", condition.into()), ("values", values())]);
-        parsed(&self.falsifies.then(|| self.pool.call(&request()))?.ok()?)
+        if !self.falsifies {
+            return None;
+        }
+
+        quorate_core::cancel::point();
+        let request = Term::record([("op", "falsify".into()), ("condition", condition.into()), ("values", values())]);
+        let answer = self.pool.call(&request).ok().and_then(|answer| parsed(&answer));
+        Some(answer.unwrap_or_else(Rejections::unfinished))
     }
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.

@@ -89,5 +89,8 @@ mod role_named_calls {
 
 #[test]
 fn a_role_may_be_named_calls() {
-    assert_has(&run(entry::<role_named_calls::Phone>(), "check phone"), "quiet always holds");
+    assert_has(
+        &run(entry::<role_named_calls::Phone>(), "check phone"),
+        "quiet always not tested: the model takes no step",
+    );
 }

@@ -26,14 +26,16 @@
 //! | `unbounded` | beyond the bound on the calls that a loop abandons. `bounds` asks it first |
 //! | `late` | with more such calls, if quorate has chosen that bound. `bounds` asks it next |
 //!
-//! Then `raised` finds the caveats that only the runs of these searches have. `subjects` repeats all of this for
-//! a property that is stated for each node of a role. Last, `withheld` repeats the whole question with crashes within
-//! steps, or with ignored messages gone, if that can matter. Both use `repeated`.
+//! Then `raised` finds the caveats that only the runs of these searches have, and `failures` the runs that keep a
+//! failed task forever. `subjects` repeats all of this for a property that is stated for each node of a role. Last,
+//! `withheld` repeats the whole question with crashes within steps, or with ignored messages gone, if that can matter.
+//! Both use `repeated`.
 
 mod assumptions;
 mod bounds;
 mod declarations;
 mod error;
+mod failures;
 mod further;
 mod initial;
 mod inquiry;
@@ -105,6 +107,7 @@ fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Questi
     let misfit = scenario::judge(&mut inquiry);
     account_for_discarded_runs(&mut inquiry);
     inquiry.decisions.first_mut().statistics.elapsed_us += searched_at.elapsed().as_micros() as u64;
+    let searched_environment = inquiry.searched_environment.clone();
     let Inquiry { caveats: settled, proved_without_assumptions, further_oversights, environments, .. } = inquiry;
 
     if searcher.has_uninterrupted_save.get() {
@@ -118,7 +121,9 @@ fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Questi
     caveats.extend(settled);
     caveats.extend(stuck_run_caveat(question.system, proved_without_assumptions));
 
-    Ok(Answer { decided, caveats, further_oversights, environments, misfit })
+    let mut answer = Answer { decided, caveats, further_oversights, environments, misfit };
+    failures::judge(&searcher, &searched_environment, &mut answer);
+    Ok(answer)
 }
 
 /// Tests the verdicts against each kind of discarded run. Each step sees the verdicts that the earlier ones have left.

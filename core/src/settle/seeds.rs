@@ -3,8 +3,8 @@
 //! A node keeps its votes in a hash map, and breaks a tie by their order. Each clone of the map has the seed of the first,
 //! so [repeating the call](quorate_system::hash_maps) gives the same result each time. But the next check may give another one.
 //!
-//! So if a step has created a map, the first states are searched again in several new systems, each with new seeds. All
-//! these searches must have the same counts and findings.
+//! So if a step or the protocol itself has created a map, the first states are searched again in several new systems,
+//! each with new seeds. All these searches must have the same counts and findings.
 
 use quorate_search::engine::{Decisions, Ended, Limits, Paths, Settings, Silent, StopReason, decide};
 use quorate_system::hash_maps::Repeats;

@@ -4,7 +4,9 @@ use std::borrow::Borrow;
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
-use quorate_cluster::model::{CallFact, ChoiceKey, Commands, Datum, Disk, SaveCompletion, SaveOutcome, WriteAhead};
+use quorate_cluster::model::{
+    CallFact, ChoiceKey, Commands, Datum, Disk, Refusal, SaveCompletion, SaveOutcome, WriteAhead,
+};
 use stateright::actor::{Command, Id, Out, model_timeout};
 
 use super::with_calls::FromCall;
@@ -81,6 +83,8 @@ pub struct Context<'a, P: Roles> {
     origin: Origin<'a, P>,
     effects: Effects<P>,
     facts: Vec<Recorded<P::Fact>>,
+    /// Whether this step has invoked a call that has not returned.
+    has_new_call: bool,
 }
 
 impl<P: Roles> Deref for Context<'_, P> {
@@ -101,7 +105,7 @@ impl<'a, P: Roles> Context<'a, P> {
         input: Input<P>,
     ) -> (Effects<P>, Vec<Recorded<P::Fact>>) {
         let before = P::saved_fields(state);
-        let mut cx = Self { protocol, id, origin, effects: Out::new(), facts: Vec::new() };
+        let mut cx = Self { protocol, id, origin, effects: Out::new(), facts: Vec::new(), has_new_call: false };
         P::handle(state, input, &mut cx);
 
         let Some(after) = P::saved_fields(state).filter(|after| Some(after) != before.as_ref()) else {
@@ -310,12 +314,22 @@ impl<'a, P: Roles> Context<'a, P> {
 /// For a protocol with `calls`.
 impl<O, A, P: Roles<Fact: FromCall<Operation = O, Answer = A>>> Context<'_, P> {
     /// Records that this node begins a call. If its last call is open, it gives that one up.
+    ///
+    /// # Panics
+    /// If the open call is of this step too. The calls are then meant to overlap, and the check ends with "cannot be
+    /// checked".
     pub fn invoke(&mut self, operation: O) {
+        if std::mem::replace(&mut self.has_new_call, true) {
+            let reason = "a step invokes two calls, so `complete` cannot tell which one returns; give each of the \
+                          calls that overlap a node of its own";
+            Refusal::new(reason).by_mistake().raise();
+        }
         self.add_fact(FromCall::from_call(CallFact::Invoked(self.id, operation)));
     }
 
     /// Records that the open call of this node returns.
     pub fn complete(&mut self, answer: A) {
+        self.has_new_call = false;
         self.add_fact(FromCall::from_call(CallFact::Returned(self.id, answer)));
     }
 }

@@ -51,7 +51,8 @@ def falsify(request: Json, modules: list[Json], judge: Callable[[Json], Json]) -
         tries += 1
     idle = [source.definition] if trial.example is None else trial.idle
     lines = [source.lines(it) for it in idle] if tries >= _TRIES_MIN else []
-    return {"example": trial.example, "idle": lines, "constant": states.constant_fields()}
+    found = {"example": trial.example, "idle": lines, "constant": states.constant_fields()}
+    return {**found, "is_unfinished": bool(idle) and tries < _TRIES_MIN}
 
 
 class _Trial:

@@ -7,6 +7,7 @@ asks whether code that can still run on the node takes a result from a field or 
 The answer comes from the names in the source. An assignment or a loop makes *aliases*: after `for job in self.jobs`,
 `await job` receives from `.jobs` too. A value that is returned, or passed to a function that is not the model's,
 *escapes*. If only that could receive the exception, the source does not show the answer, and the model is refused.
+Whether code that may receive the exception does run is a question about all runs, which the checker answers.
 """
 
 from __future__ import annotations
@@ -44,6 +45,7 @@ _TOP_LEVEL = ""
 
 
 class Receipt(Enum):
+    AWAITED = auto()
     POSSIBLE = auto()
     UNKNOWN = auto()
     IMPOSSIBLE = auto()
@@ -208,7 +210,7 @@ def receipt(failed: Future, node: Any, tasks: Iterable[Task]) -> Receipt:
     running = set()
     for task in tasks:
         if task.wait is not None and any(part is failed for part in task.wait.parts()):
-            return Receipt.POSSIBLE
+            return Receipt.AWAITED
         for link in _links(task):
             if isinstance(link, Frame) and link.plan.path in context.files and link.block is not None:
                 running.add(link.plan.name.partition(".<locals>")[0].rpartition(".")[2].rstrip("'"))

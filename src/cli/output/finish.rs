@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use quorate_core::cluster::find_entry;
 use quorate_core::exit::Exit;
+use quorate_core::system::caveats::Subject;
 
 use super::{Outputs, artifacts, github, repository, switched_off};
 use crate::account::{Account, CheckAccount, Grounds, RunResult, add_objections, objections};
@@ -76,7 +77,10 @@ impl Report<'_> {
         } else {
             Exit::Expected
         };
-        let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
+        let mut caveats = checked.iter().flat_map(CheckResult::caveats);
+        let has_unfinished_test = caveats.any(|caveat| matches!(caveat.subject, Subject::UnfinishedTest(_)));
+        let is_cut = session.is_interrupted()
+            && (followup.comparison.is_some() || !followup.causes.is_empty() || has_unfinished_test);
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         switched_off::add(session, &mut checked);
         let objections = objections(&self.run(&checked, &followup, of_workers), args.share.own.share.is_some());

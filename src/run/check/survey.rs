@@ -137,9 +137,11 @@ fn untested(
         caveats.extend(unused_code(search, system, decisions, unused_by_proof));
     }
 
-    // The runs that have confirmed the code may have raised further caveats. Bounds are settled with the verdicts.
+    // The runs that have confirmed the code may have raised further caveats. Bounds and kept failures are settled
+    // with the verdicts.
     let mut raised_since = system.report_internals().notes.omissions(decisions.has_seen_all());
-    raised_since.retain(|caveat| caveat.is_raised() && !caveat.is_raised_bound());
+    raised_since
+        .retain(|caveat| caveat.is_raised() && !caveat.is_raised_bound() && caveat.subject != Subject::KeptFailure);
     merge(of_answer, raised_since, Covering::SameRuns);
 
     caveats

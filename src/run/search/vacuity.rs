@@ -37,7 +37,7 @@ pub(in crate::run) fn of_holding_properties(
             _ => reported_vacuity(&card.name, vacuous_in_proofs),
         };
         if let Some(reason) = vacuity
-            && (!may_be_the_claim(reason, card.kind) || is_unbreakable(&card.name))
+            && (!may_be_the_claim(&reason, card.kind) || is_unbreakable(&card.name))
         {
             caveats.push(Caveat::about(Kind::NotTested, Subject::Vacuous { property: card.name.clone(), reason }));
         } else {
@@ -50,7 +50,7 @@ pub(in crate::run) fn of_holding_properties(
 /// Why the property with this name is vacuous, if one of the caveats says so.
 fn reported_vacuity(name: &str, caveats: &[Caveat]) -> Option<Vacuity> {
     caveats.iter().find_map(|caveat| match &caveat.subject {
-        Subject::Vacuous { property, reason } if property == name => Some(*reason),
+        Subject::Vacuous { property, reason } if property == name => Some(reason.clone()),
         _ => None,
     })
 }
@@ -69,7 +69,7 @@ fn assumed_retransmission(check: &CheckRequest, entry: &dyn Entry, card: &Proper
 
 /// Whether a property of this kind may claim exactly what makes it vacuous: that a history of mistakes never changes, that
 /// no step changes some value, or that no work is ever left. Its vacuity then does not show that it is untested.
-fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
+fn may_be_the_claim(reason: &Vacuity, kind: PropertyKind) -> bool {
     matches!(reason, Vacuity::HistoryUnchanged | Vacuity::NoStep)
-        || kind == PropertyKind::NoDeadlock && reason != Vacuity::Inapplicable
+        || kind == PropertyKind::NoDeadlock && *reason != Vacuity::Inapplicable
 }

@@ -254,10 +254,12 @@ fn unevaluated(check: &CheckRequest, walked: &Walked, off: &[Caveat]) -> Vec<Cav
             continue;
         }
 
-        if walked.simulation.evaluated[ix] > 0 {
+        let has_step = walked.simulation.steps > 0;
+        if has_step && walked.simulation.evaluated[ix] > 0 {
             has_evaluated_any = true;
         } else if walked.expected[ix] == Expected::Holds {
-            let subject = Subject::Vacuous { property: card.name.clone(), reason: Vacuity::NeverEvaluated };
+            let reason = if has_step { Vacuity::NeverEvaluated } else { Vacuity::Standstill };
+            let subject = Subject::Vacuous { property: card.name.clone(), reason };
             caveats.push(Caveat::about(Kind::NotTested, subject));
         }
     }

@@ -13,6 +13,7 @@
 //! The built-in property depends on the rules that no other reader depends on, because only it can report their panics.
 
 use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.
@@ -37,14 +38,15 @@ pub(super) enum Sight {
 pub(super) struct Dependencies {
     /// The names of those that can see some of the history.
     readers: Vec<String>,
-    /// By the name of a reader, or of the built-in property, and then indexed by rule.
-    needed: IndexMap<String, Vec<bool>>,
+    /// By the name of a reader, or of the built-in property, and then indexed by rule. A random seed here would look
+    /// like a hash map of the protocol.
+    needed: IndexMap<String, Vec<bool>, FxBuildHasher>,
 }
 
 impl Dependencies {
     /// `conditions` has the name of its property or assumption for each condition. A name may occur several times.
     pub(super) fn new(rules: &[RuleFields], conditions: &[(&str, Sight)]) -> Self {
-        let mut needed: IndexMap<String, Vec<bool>> = IndexMap::new();
+        let mut needed: IndexMap<String, Vec<bool>, FxBuildHasher> = IndexMap::default();
         for (name, sight) in conditions {
             let Some(writers) = writers_of(rules, *sight) else { continue };
             let of_reader = needed.entry((*name).to_owned()).or_insert_with(|| vec![false; rules.len()]);

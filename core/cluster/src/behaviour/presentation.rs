@@ -88,6 +88,9 @@ pub trait Declaring {
     /// What an invariant does in made-up states. `states` has the numbers of the states of each node, indexed by node.
     fn rejections(&self, condition: usize, states: &[Vec<u32>], source: ValuesOf) -> Option<Rejections>;
 
+    /// Where each task in a state of a node has failed, as `file:line`, if its exception is yet to be received.
+    fn kept_failures(&self, state: u32) -> Vec<String>;
+
     /// The caveats that a handler raises.
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat>;
 

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use quorate_system::hash_maps::Code;
 use quorate_system::system::Observation;
 
 use super::census::Levels;
@@ -115,6 +116,12 @@ impl AnyCluster {
     /// Lets its verifiers of symmetry use and extend that record.
     pub fn share_orbits(&self, orbits: &Arc<PassedOrbits>) {
         self.passed_orbits.get_or_init(|| Arc::clone(orbits));
+    }
+
+    /// Records that building the protocol has created a hash map. Its actors may keep that, as a state keeps one of a
+    /// step.
+    pub fn note_hash_map(&self) {
+        self.steps.graphs().repeats().count_call(Code::Step);
     }
 
     pub fn environment(&self) -> &Environment {

@@ -99,6 +99,19 @@ impl Declarations for Steps {
         declaring.rejections(property_ix, &Vec::from_iter((0..self.rules().node_count()).map(of_node)), source)
     }
 
+    fn kept_failures(&self, state: &[Word]) -> Vec<String> {
+        let Some(declaring) = declaring(self) else { return Vec::new() };
+
+        let mut failures = Vec::new();
+        for (node, word) in state[..self.rules().node_count()].iter().enumerate() {
+            let own = self.words().state(node, *word).actor_state();
+            for place in own.into_iter().flat_map(|own| declaring.kept_failures(own)) {
+                failures.push(format!("{} at {place}", self.graphs().name(node)));
+            }
+        }
+        failures
+    }
+
     fn caveats(&self, is_complete: bool) -> Vec<Caveat> {
         declaring(self).map(|it| it.caveats(is_complete)).unwrap_or_default()
     }

@@ -164,7 +164,14 @@ impl SearchLog for AnyCluster {
 
     fn unused(&self) -> Vec<Oversight> {
         let is_timed = self.steps.rules().environment().timing().is_some();
-        self.steps.graphs().behaviour().unused(is_timed)
+        let graphs = self.steps.graphs();
+        let mut unused = graphs.behaviour().unused(is_timed);
+
+        // A model in another process names the lines that never ran, which says more.
+        if !graphs.behaviour().is_dynamic() {
+            unused.extend(graphs.idle_roles().into_iter().map(|role| Oversight::IdleRole { role: role.to_owned() }));
+        }
+        unused
     }
 
     fn hashed_calls(&self) -> Vec<(u64, u64)> {

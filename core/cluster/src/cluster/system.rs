@@ -108,7 +108,12 @@ impl PropertyConditions for AnyCluster {
     }
 
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
-        vacuity(self.steps.judge(), property_ix)
+        let first_steps = || {
+            let mut successors = Successors::default();
+            self.successors(&self.steps.words().initial(), &mut successors);
+            successors
+        };
+        vacuity(self.steps.judge(), property_ix, &first_steps)
     }
 }
 

@@ -277,6 +277,9 @@ pub enum Effect {
     Invoke(Term),
     /// The node's open call returns this answer.
     Return(Term),
+    /// The next `Invoke` or `Return` of this step is of this caller within the node, such as a task. Each caller has an
+    /// open call of its own. One that has none returns the node's last call.
+    Caller(Term),
     /// Describes the step in reports.
     Note(String),
     /// A [raised](Caveat::raised) caveat. It limits the verdicts, if a real run has this step.

@@ -60,7 +60,7 @@ pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use messages::Messages;
 pub use observable::Measure;
-pub(crate) use operations::judged_answers;
+pub(crate) use operations::Survey;
 pub use operations::{Call, CallFact, Operations, Sequential, count_answers};
 pub use params::{ChoiceParam, Domain, ParamType, ParamValue, Parameter, Params};
 pub use property::{PropertyBuilder, StepPropertyBuilder};

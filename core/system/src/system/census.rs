@@ -109,6 +109,8 @@ pub enum Oversight {
     IgnoredDuration { role: String, timer: String, min_ms: u64, max_ms: u64 },
     /// A client of the sequential object has returned without an open call. Only stored shares have this note.
     StrayReturn { role: String },
+    /// No node of a role ever gets a message or does anything.
+    IdleRole { role: String },
 }
 
 /// Consecutive lines of a source file.
@@ -153,6 +155,9 @@ impl fmt::Display for Oversight {
             Self::IgnoredDuration { role, timer, min_ms, max_ms } => {
                 let duration = if min_ms < max_ms { format!("{min_ms} to {max_ms}") } else { max_ms.to_string() };
                 write!(f, "the check is untimed, and ignores the {duration} ms of `{timer}` in {role}; see --timing")
+            }
+            Self::IdleRole { role } => {
+                write!(f, "the role `{role}` never acts: it gets no message, and starts nothing")
             }
             Self::StrayReturn { role } => {
                 write!(f, "{role} returns an answer while it has no open call: that answer is not checked")

@@ -8,7 +8,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// Why a property that holds had nothing to judge in a complete search, or in random walks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Vacuity {
@@ -30,11 +30,17 @@ pub enum Vacuity {
     AllRunsCut,
     /// No random walk has come to a state in which the property can be evaluated.
     NeverEvaluated,
+    /// The model takes no step, or only faults after which no node does anything new.
+    Standstill,
+    /// The property asks whether calls are linearizable, and no call of the operation with this name returns.
+    NeverReturns(String),
 }
 
 impl fmt::Display for Vacuity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            Self::NeverReturns(operation) => return write!(f, "`{operation}` is invoked, and returns in no run"),
+            Self::Standstill => "the model takes no step",
             Self::HistoryUnchanged => "the history never changes",
             Self::NoCallReturns => "no recorded call returns",
             Self::NoStep => "no step changes what it reads",

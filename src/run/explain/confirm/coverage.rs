@@ -96,7 +96,7 @@ fn unused_so_far(system: &dyn Explain) -> Vec<Caveat> {
 /// An unconfirmed caveat for each range of lines that the proof has reached, and no step of `system` so far.
 fn unconfirmed_lines(system: &dyn Explain, unused_by_proof: &[Caveat]) -> Vec<Caveat> {
     let mut unreached = unused_so_far(system);
-    unreached.retain(|caveat| caveat.kind == Kind::NeverRan && !unused_by_proof.contains(caveat));
+    unreached.retain(|caveat| caveat.subject.unreached_lines().is_some() && !unused_by_proof.contains(caveat));
     unreached.into_iter().map(|caveat| caveat.with_certainty(Certainty::Unconfirmed)).collect()
 }
 

@@ -5,8 +5,9 @@
 //! If no made-up state fails one of its assertions, that assertion is *idle*, and the report warns that it cannot fail.
 //!
 //! Made-up states can miss the one that fails. So there is no warning if a deviation, a deliberate bug, may break the
-//! invariant.
+//! invariant. A test that ends at a limit gets a warning too, because silence would say that the invariant can fail.
 
+use quorate_core::cancel;
 use quorate_core::engine::{Decisions, Verdict};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
 use quorate_core::system::{Declarations, Explain, PropertyKind, Rejections, ValuesOf};
@@ -33,9 +34,6 @@ pub(in crate::run) fn of_made_up_states(
 
     let mut caveats = Vec::new();
     for (ix, card) in cards.iter().enumerate() {
-        if run.is_cut() {
-            break;
-        }
         let is_invariant = matches!(card.kind, PropertyKind::Always | PropertyKind::AlwaysStep);
         if !is_invariant || decisions.verdict(ix, card.kind) != Verdict::Holds || is_vacuous(&card.name, earlier) {
             continue;
@@ -44,17 +42,24 @@ pub(in crate::run) fn of_made_up_states(
         if decisions.is_tested_further(ix) {
             continue;
         }
-        let Some(Rejections { example, idle, constant }) = rejections(declarations, decisions, ix) else { continue };
+        let tested = cancel::within(search.deadline(), || rejections(declarations, decisions, ix));
+        let tested = tested.unwrap_or_else(|_| Some(Rejections::unfinished()));
+        let Some(Rejections { example, idle, constant, is_unfinished }) = tested else { continue };
 
-        if !idle.is_empty() && no_deviation_breaks(Purpose::IdleAssertion, search.check, search.entry, &card.name, run)
-        {
+        let is_doubted = is_unfinished || !idle.is_empty();
+        let is_unbroken =
+            is_doubted && no_deviation_breaks(Purpose::IdleAssertion, search.check, search.entry, &card.name, run);
+        if is_unbroken && !is_unfinished {
             for lines in idle {
                 let property = card.name.clone();
                 let is_whole = example.is_none();
                 let assertion = Subject::Assertion { property, lines, is_whole, constant: constant.clone() };
                 caveats.push(Caveat::about(Kind::CannotFail, assertion));
             }
+        } else if is_unbroken || is_doubted && run.is_cut() {
+            caveats.push(Caveat::about(Kind::CannotFail, Subject::UnfinishedTest(card.name.clone())));
         }
+
         if let Some(example) = example {
             caveats.push(Caveat::about(Kind::RulesOut, Subject::Property(card.name.clone())).with_text(example));
         }

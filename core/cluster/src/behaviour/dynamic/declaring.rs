@@ -5,6 +5,7 @@ use quorate_system::system::{Caption, Caveat, Grounds, Lane, Rejections, ShownNo
 
 use super::Dynamic;
 use super::counters::largest;
+use super::failures::places_of_failures;
 use super::samples::samples;
 use crate::behaviour::{Declaring, Input, Kind, NodeView, Reason, View, WorldView};
 
@@ -74,7 +75,12 @@ impl Declaring for Dynamic {
     fn rejections(&self, condition: usize, states: &[Vec<u32>], source: ValuesOf) -> Option<Rejections> {
         let condition = Some(&self.reader(condition).condition).filter(|condition| !condition.linearizable)?;
         let values = || samples(condition, states, source, &self.data, &self.code);
-        quietly(|| attempt(|| self.code.code.rejections(&condition.name, &values))).ok()?
+        quietly(|| attempt(|| self.code.code.rejections(&condition.name, &values)))
+            .unwrap_or_else(|_| Some(Rejections::unfinished()))
+    }
+
+    fn kept_failures(&self, state: u32) -> Vec<String> {
+        places_of_failures(self.get(Kind::State, state))
     }
 
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat> {

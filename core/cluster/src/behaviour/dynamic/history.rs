@@ -1,6 +1,8 @@
 //! The history of a dynamic protocol: its own record, and the calls of its clients.
 
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 
 use quorate_system::refusal::Breakdown;
 use quorate_system::system::{Linearization, Value};
@@ -20,23 +22,42 @@ pub(super) fn or_fail<T>(result: Result<T, Breakdown>) -> T {
     })
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Fact {
     Own(Term),
-    Call(CallFact<Term, Term>),
+    /// With its [caller](crate::dynamic::Effect::Caller) within the node, if it has one.
+    Call(CallFact<Term, Term>, Option<Term>),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// Reports show no caller: the name of a task is internal.
+impl Serialize for Fact {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Own(fact) => fact.serialize(to),
+            Self::Call(fact, _) => fact.serialize(to),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Past {
     /// After a failure of its code: the history and the fact of that call. Unlike a message, they can be renamed.
     own: Result<Term, (Term, Term)>,
     calls: Operations<Term, Term>,
+    /// By node and caller: which call of that node is the open one of the caller.
+    open_calls: BTreeMap<(Id, Term), usize>,
+}
+
+/// A checkpoint holds the hash of each history, and that does not cover the callers.
+impl Hash for Past {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.own, &self.calls).hash(state);
+    }
 }
 
 impl Past {
     pub(super) fn new(first: Option<Term>) -> Self {
-        Self { own: Ok(first.unwrap_or(Term::Null)), calls: Operations::default() }
+        Self { own: Ok(first.unwrap_or(Term::Null)), calls: Operations::default(), open_calls: BTreeMap::new() }
     }
 
     /// The protocol's own record, unless its code has failed.
@@ -52,8 +73,30 @@ impl Past {
         match (fact, &self.own) {
             (Fact::Own(fact), Ok(own)) => self.own = code.record(own, fact).map_err(|_| (own.clone(), fact.clone())),
             (Fact::Own(_), Err(_)) => {}
-            (Fact::Call(fact), _) => self.calls.record(fact),
+            (Fact::Call(fact @ CallFact::Invoked(node, _), caller), _) => {
+                let call_ix = self.calls.of(*node).len();
+                self.open_calls.extend(caller.clone().map(|caller| ((*node, caller), call_ix)));
+                self.calls.record(fact);
+            }
+            (Fact::Call(CallFact::Returned(node, answer), caller), _) => {
+                let call_ix = self.close_call(*node, caller.as_ref());
+                self.calls.answer(*node, call_ix, answer);
+            }
         }
+    }
+
+    /// The call of `node` that an answer belongs to. `None` if that is unknown.
+    fn close_call(&mut self, node: Id, caller: Option<&Term>) -> Option<usize> {
+        if let Some(own) = caller.and_then(|caller| self.open_calls.remove(&(node, caller.clone()))) {
+            return Some(own);
+        }
+
+        // Other code may record the answer to a caller's call, unless it could also mean that of a second caller.
+        let last = self.calls.of(node).len().checked_sub(1)?;
+        let is_of_caller =
+            self.open_calls.extract_if(.., |(of, _), call_ix| (*of, *call_ix) == (node, last)).count() > 0;
+        let is_ambiguous = is_of_caller && self.open_calls.keys().any(|(of, _)| *of == node);
+        (!is_ambiguous).then_some(last)
     }
 
     /// `None` if the protocol has no sequential object.
@@ -99,7 +142,7 @@ impl Rename for Fact {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         match self {
             Self::Own(fact) => Self::Own(fact.rename(names)),
-            Self::Call(fact) => Self::Call(fact.rename(names)),
+            Self::Call(fact, caller) => Self::Call(fact.rename(names), caller.rename(names)),
         }
     }
 }
@@ -107,17 +150,17 @@ impl Rename for Fact {
 impl Rename for Past {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         let own = self.own.as_ref().map(|own| own.rename(names)).map_err(|call| call.rename(names));
-        Self { own, calls: self.calls.rename(names) }
+        Self { own, calls: self.calls.rename(names), open_calls: self.open_calls.rename(names) }
     }
 }
 
 impl Fact {
-    pub(super) fn invoked(node: usize, operation: &Term) -> Self {
-        Self::Call(CallFact::Invoked(Id::from(node), operation.clone()))
+    pub(super) fn invoked(node: usize, operation: &Term, caller: Option<Term>) -> Self {
+        Self::Call(CallFact::Invoked(Id::from(node), operation.clone()), caller)
     }
 
-    pub(super) fn returned(node: usize, answer: &Term) -> Self {
-        Self::Call(CallFact::Returned(Id::from(node), answer.clone()))
+    pub(super) fn returned(node: usize, answer: &Term, caller: Option<Term>) -> Self {
+        Self::Call(CallFact::Returned(Id::from(node), answer.clone()), caller)
     }
 }
 

@@ -3,6 +3,7 @@
 mod calls;
 mod counters;
 mod declaring;
+mod failures;
 mod history;
 mod reader;
 mod samples;
@@ -218,7 +219,7 @@ impl Dynamic {
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
             Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) => Some(Command::Record),
-            Effect::Note(_) | Effect::Caveat(_) => None,
+            Effect::Caller(_) | Effect::Note(_) | Effect::Caveat(_) => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
         Reaction { state: data.number(Kind::State, &outcome.state), commands }
@@ -243,10 +244,15 @@ impl Dynamic {
         if self.outline.skips_observer || declared.history.is_none() && declared.object.is_none() {
             return None;
         }
+        let mut caller = None;
         let fact = |effect: &Effect| match effect {
+            Effect::Caller(next) => {
+                caller = Some(next.clone());
+                None
+            }
             Effect::Record(fact) => Some(Fact::Own(fact.clone())),
-            Effect::Invoke(operation) => Some(Fact::invoked(step.node, operation)),
-            Effect::Return(answer) => Some(Fact::returned(step.node, answer)),
+            Effect::Invoke(operation) => Some(Fact::invoked(step.node, operation, caller.take())),
+            Effect::Return(answer) => Some(Fact::returned(step.node, answer, caller.take())),
             _ => None,
         };
         let facts: Vec<Fact> =

@@ -3,6 +3,7 @@
 mod instance;
 mod internals;
 
+use quorate_system::hash_maps::watch;
 use quorate_system::system::{Action, Explain, ObservableCard, PropertyCard};
 
 pub use self::instance::Instance;
@@ -194,8 +195,13 @@ fn cluster(
     instance: &Instance,
     reductions: Reductions,
 ) -> Result<AnyCluster, BuildError> {
-    let behaviour = build(instance)?.select_for(&instance.environment, properties)?;
+    let (protocol, has_maps) = watch(|| build(instance));
+    let behaviour = protocol?.select_for(&instance.environment, properties)?;
     let built = AnyCluster::new(behaviour, &instance.environment, reductions, None)?;
+    if has_maps {
+        built.note_hash_map();
+    }
+
     let properties = properties.map(<[_]>::to_vec);
     let instance = instance.clone();
     let rebuild = move |environment: &Environment| {

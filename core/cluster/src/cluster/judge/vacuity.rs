@@ -9,32 +9,43 @@
 //! and processes and after a checkpoint, and liveness conditions are evaluated in every state by this process. The
 //! tables also have values that only steps which were ruled out lead to. These can hide a vacuity, and never cause one.
 //!
-//! An invariant over nodes is never vacuous here. What it reads of a node is often just whether the node has gone
-//! wrong, which is constant because the invariant holds.
+//! An invariant over nodes is vacuous only if the whole model takes no step. What it reads of a node is often just
+//! whether the node has gone wrong, which is constant because the invariant holds.
 
-use quorate_system::system::{PropertyKind, Vacuity, Word};
+use quorate_system::system::{PropertyKind, StepKind, Successors, Vacuity, Word};
 
 use super::Judge;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
 use crate::cluster::nodes::NodeState;
-use crate::model::judged_answers;
+use crate::model::Survey;
 
 /// A condition about linearizability shows that within so many histories.
 const EARLY_HISTORIES: usize = 1 << 12;
 
 /// Why a property that holds after a complete search had nothing to judge. `None` unless that is certain.
-pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
+/// `first_steps` computes the successors of the initial state.
+pub(crate) fn vacuity(judge: &Judge, property_ix: usize, first_steps: &dyn Fn() -> Successors) -> Option<Vacuity> {
     let conditions = &judge.conditions;
-    let condition = conditions.is_of_protocol(property_ix).then(|| &conditions.cached[property_ix])?;
+    if !conditions.is_of_protocol(property_ix) || conditions.cards[property_ix].kind.is_witness() {
+        return None;
+    }
+
+    of_kind(judge, property_ix).or_else(|| stands_still(judge, first_steps).then_some(Vacuity::Standstill))
+}
+
+/// The vacuity that only this kind of property can have.
+fn of_kind(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
+    let conditions = &judge.conditions;
+    let condition = &conditions.cached[property_ix];
     let start = &judge.words.initial();
 
     match conditions.cards[property_ix].kind {
         PropertyKind::Sometimes => None,
         _ if conditions.inapplicable.contains(property_ix) => Some(Vacuity::Inapplicable),
         PropertyKind::Always if condition.info.reads != Reads::History => None,
-        PropertyKind::Always if has_no_answer(judge, condition) => Some(Vacuity::NoCallReturns),
-        PropertyKind::Always => is_constant(judge, condition, start).then_some(Vacuity::HistoryUnchanged),
+        PropertyKind::Always => missing_answers(judge, condition)
+            .or_else(|| is_constant(judge, condition, start).then_some(Vacuity::HistoryUnchanged)),
         PropertyKind::AlwaysStep if has_unread_step(judge, &conditions.cards[property_ix].name) => None,
         PropertyKind::AlwaysStep => is_constant(judge, condition, start).then_some(Vacuity::NoStep),
         PropertyKind::NoDeadlock => (is_constant(judge, condition, start) && !judge.finds_in(start, property_ix))
@@ -57,11 +68,26 @@ pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
     }
 }
 
+/// Whether the model takes no step, or only faults after which no node does anything new.
+fn stands_still(judge: &Judge, first_steps: &dyn Fn() -> Successors) -> bool {
+    let graphs = judge.graphs();
+    let nodes = || 0..judge.rules().node_count();
+
+    // The tables come first, because computing a step may add to them.
+    if !nodes().all(|node| graphs.has_one_running_state(node)) || !has_constant_history(judge, &judge.words.initial()) {
+        return false;
+    }
+
+    // A node that restarts from a disk runs code that its first start has not run.
+    let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && graphs.has_saved(node));
+    !may_recover && first_steps().kinds().all(|kind| kind.is_fault() || kind == StepKind::Tick)
+}
+
 /// Whether what a condition reads is certainly the same in all states as in `start`. It compares each history, or the
 /// reading of each state of each node, that the tables have.
 fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bool {
     match condition.info.reads {
-        Reads::History => judge.graphs().histories().all(|history| history == judge.words.history_of(start)),
+        Reads::History => has_constant_history(judge, start),
         Reads::Nodes => judge
             .readings(condition, start)
             .into_iter()
@@ -69,6 +95,10 @@ fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bo
             .all(|(node, first)| states(judge, node).all(|state| judge.reading(condition, node, state) == first)),
         Reads::NodesAndHistory | Reads::World => false,
     }
+}
+
+fn has_constant_history(judge: &Judge, start: &[Word]) -> bool {
+    judge.graphs().histories().all(|history| history == judge.words.history_of(start))
 }
 
 /// Whether a node has changed whose every change tests this property.
@@ -87,19 +117,19 @@ fn states(judge: &Judge, node: usize) -> impl Iterator<Item = u32> {
     })
 }
 
-/// Whether a condition looks for a linearization, and never among calls that have an answer. It may skip some histories,
-/// such as those without calls.
-fn has_no_answer(judge: &Judge, condition: &CachedCondition) -> bool {
-    // Most conditions never look for one, and evaluating them all again can take longer than the search.
-    judge.graphs().histories().take(EARLY_HISTORIES).any(|history| answer_count(judge, condition, history).is_some())
-        && judge
-            .graphs()
-            .histories()
-            .filter_map(|history| answer_count(judge, condition, history))
-            .all(|count| count == 0)
-}
+/// Why a condition that looks for a linearization lacks answers to judge, if it does. It may skip some histories, such
+/// as those without calls.
+fn missing_answers(judge: &Judge, condition: &CachedCondition) -> Option<Vacuity> {
+    let survey = |history_count: usize| {
+        let histories = judge.graphs().histories().take(history_count);
+        Survey::of(|| histories.for_each(|history| _ = judge.finds_in_view(condition.ix, View::History(history))))
+    };
 
-/// The answered calls among those that a condition tries to linearize in a history. `None` if it does not try.
-fn answer_count(judge: &Judge, condition: &CachedCondition, history: u32) -> Option<usize> {
-    judged_answers(|| _ = judge.finds_in_view(condition.ix, View::History(history)))
+    // Most conditions never look for one, and evaluating them all again can take longer than the search.
+    survey(EARLY_HISTORIES).has_answer?;
+    let all = survey(usize::MAX);
+    if all.has_answer == Some(false) {
+        return Some(Vacuity::NoCallReturns);
+    }
+    all.never_returning().map(|operation| Vacuity::NeverReturns(operation.to_owned()))
 }

@@ -26,9 +26,11 @@
 //! | `disk`, `interrupted` | what a crash leaves of the storage, and of a step |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
+//! | `activity` | whether a node has done anything |
 //! | `declared`, `queries` | renaming, and the protocol's other declarations |
 //! | `journal`, `checksums`, `saved` | the record of all calls, and checkpoints |
 
+mod activity;
 mod calls;
 mod channels;
 mod checksums;

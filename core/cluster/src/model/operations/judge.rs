@@ -3,9 +3,9 @@
 //! Calls are taken one after the other, each after those that had returned when it was invoked. Configurations (which
 //! calls were taken, and the object after them) are memoised, so that none is explored twice.
 //!
-//! A *line* is a list of calls that are taken in its order: the answered calls of one client, or a single call without
-//! an answer, which counts like the call of another client. Two rules keep the search small. Neither of them loses an
-//! order:
+//! A *line* is a list of calls that are taken in its order: the answered calls of one client, or a single call that is
+//! overtaken or has no answer, which counts like the call of another client. Two rules keep the search small. Neither
+//! of them loses an order:
 //!
 //! - A call without an answer is taken only if it changes the object. Otherwise it makes no difference whether it
 //!   happened.
@@ -24,7 +24,7 @@ use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 use stateright::actor::Id;
 
-use super::{Call, Operations, Sequential, count_answers};
+use super::{Call, Operations, Sequential, survey};
 use crate::model::Datum;
 
 /// Room for so many configurations is enough for most histories.
@@ -49,6 +49,11 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     /// of them as possible. A call without an answer is in it only if it changes the object. The same history always
     /// gives the same order.
     pub fn linearization<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> Linearization {
+        if survey::is_running() {
+            survey::add_calls(self);
+            return Linearization { order: Vec::new(), is_whole: true };
+        }
+
         let mut calls = Vec::new();
         let mut outlines = Vec::new();
         for (client, own) in &self.by_client {
@@ -65,8 +70,8 @@ impl<O: Datum, A: Datum> Operations<O, A> {
 
         let mut objects = Objects { all: Vec::new(), numbers: BTreeMap::new() };
         let first = objects.number(object);
-        let lines = Lines::new(&outlines, &|one, other| calls[one].operation == calls[other].operation);
-        count_answers(lines.answered_count);
+        let lines =
+            Lines::new(&outlines, &self.overtaken, &|one, other| calls[one].operation == calls[other].operation);
 
         lines.search(first, &mut |call, object| objects.after(calls[call], object))
     }
@@ -127,30 +132,52 @@ struct Configuration {
 /// All calls of a history.
 struct Lines<'a> {
     outlines: &'a [CallOutline<'a>],
-    /// One for the answered calls of each client, then one for each call without an answer.
+    /// One for the answered calls of each client, then one for each overtaken call, and for each call without an
+    /// answer.
     all: Vec<Vec<Candidate>>,
-    client_count: usize,
+    /// The number of lines whose calls have answers.
+    answered_line_count: usize,
     answered_count: usize,
 }
 
 impl<'a> Lines<'a> {
     /// The `outlines` are ordered by client. `are_equal` compares the operations of two calls.
-    fn new(outlines: &'a [CallOutline<'a>], are_equal: &dyn Fn(usize, usize) -> bool) -> Self {
+    fn new(
+        outlines: &'a [CallOutline<'a>],
+        overtaken: &BTreeMap<(Id, usize), BTreeMap<Id, usize>>,
+        are_equal: &dyn Fn(usize, usize) -> bool,
+    ) -> Self {
         let clients: Vec<Id> = outlines.iter().filter(|it| it.call_ix == 0).map(|it| it.client).collect();
         let mut all: Vec<Vec<Candidate>> = Vec::with_capacity(clients.len() + outlines.len());
-        all.resize_with(clients.len(), Vec::new);
+        let answered_line_count = clients.len() + overtaken.len();
+        all.resize_with(answered_line_count, Vec::new);
 
         for (call, outline) in outlines.iter().enumerate() {
             let own = clients.partition_point(|client| *client < outline.client);
             let of_others = outline.after.iter();
             let after = of_others.filter_map(|(other, count)| Some((clients.binary_search(other).ok()?, *count)));
             let mut candidate = Candidate { call, after: after.collect() };
+
+            let mut line_if_overtaken = None;
+            for (line, (earlier, invoked_counts)) in (clients.len()..).zip(overtaken) {
+                if *earlier == (outline.client, outline.call_ix) {
+                    line_if_overtaken = Some(line);
+                } else if invoked_counts.get(&outline.client).is_none_or(|count| *count <= outline.call_ix) {
+                    candidate.after.push((line, 1));
+                }
+            }
+
+            if let Some(line) = line_if_overtaken {
+                candidate.after.push((own, all[own].len()));
+                all[line].push(candidate);
+                continue;
+            }
             if outline.is_answered {
                 all[own].push(candidate);
                 continue;
             }
 
-            let twin = (clients.len()..all.len()).rfind(|line| {
+            let twin = (answered_line_count..all.len()).rfind(|line| {
                 let earlier = all[*line][0].call;
                 outlines[earlier].client == outline.client && are_equal(earlier, call)
             });
@@ -160,7 +187,7 @@ impl<'a> Lines<'a> {
         }
 
         let answered_count = outlines.iter().filter(|it| it.is_answered).count();
-        Self { outlines, all, client_count: clients.len(), answered_count }
+        Self { outlines, all, answered_line_count, answered_count }
     }
 
     /// Looks for an order with every answered call in it; if there is none, gives one with as many of them as possible.
@@ -175,7 +202,7 @@ impl<'a> Lines<'a> {
         let mut best_count = 0;
 
         while let Some(current) = open.pop() {
-            let count: usize = seen.keys()[current].taken[..self.client_count].iter().sum();
+            let count: usize = seen.keys()[current].taken[..self.answered_line_count].iter().sum();
             if count > best_count {
                 best = current;
                 best_count = count;

@@ -14,15 +14,19 @@
 //! flight, and can take effect at any later time or never. So it stays in the history as an open call. The history is
 //! part of the state, so bound a client's retries to keep the state space finite.
 //!
+//! **Overlapping calls.** In Python, two tasks of one client may each have an open call. If the earlier call returns,
+//! it is *overtaken*. It then precedes only the calls that are invoked after that moment.
+//!
 //! | file | contains |
 //! |---|---|
 //! | `judge` | the search for a linearization |
+//! | `survey` | which calls a condition gets to judge |
 
 mod judge;
+mod survey;
 #[cfg(test)]
 mod tests;
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -34,6 +38,8 @@ use serde::ser::SerializeStruct;
 use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
+pub(crate) use self::survey::Survey;
+pub use self::survey::count_answers;
 use super::{Datum, Gather, History, Permute, Rename, Renaming};
 
 /// The sequential behaviour of an object.
@@ -51,6 +57,9 @@ pub trait Sequential: Clone + Ord {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operations<O, A> {
     by_client: BTreeMap<Id, Vec<Call<O, A>>>,
+    /// The overtaken calls, by client and index. Each has the number of calls that each client had invoked when it
+    /// returned.
+    overtaken: BTreeMap<(Id, usize), BTreeMap<Id, usize>>,
     /// Whether a client has returned while it had no open call. No call has that answer, so no order can check it.
     has_stray_return: bool,
 }
@@ -74,7 +83,8 @@ impl<O: Serialize, A: Serialize> Serialize for Operations<O, A> {
 pub struct Call<O, A> {
     /// The request.
     pub operation: O,
-    /// How many calls of each other client had returned when it was invoked. They come before it in every order.
+    /// How many calls of each other client had returned when it was invoked. They come before it in every order. A
+    /// call that has returned after its client invoked a further one is not counted.
     pub after: BTreeMap<Id, usize>,
     /// The answer; `None` while the call is open, and forever if the client gave it up.
     pub answer: Option<A>,
@@ -124,7 +134,11 @@ macro_rules! renamed_calls {
     ($Trait:ident, $method:ident) => {
         impl<O: $Trait, A: $Trait> $Trait for Operations<O, A> {
             fn $method(&self, names: &Renaming<'_>) -> Self {
-                Self { by_client: self.by_client.$method(names), has_stray_return: self.has_stray_return }
+                Self {
+                    by_client: self.by_client.$method(names),
+                    overtaken: self.overtaken.$method(names),
+                    has_stray_return: self.has_stray_return,
+                }
             }
         }
 
@@ -151,7 +165,7 @@ renamed_calls!(Permute, permute);
 
 impl<O, A> Default for Operations<O, A> {
     fn default() -> Self {
-        Self { by_client: BTreeMap::new(), has_stray_return: false }
+        Self { by_client: BTreeMap::new(), overtaken: BTreeMap::new(), has_stray_return: false }
     }
 }
 
@@ -163,27 +177,39 @@ impl<O: Datum, A: Datum> History for Operations<O, A> {
     fn record(&mut self, fact: &CallFact<O, A>) {
         match fact {
             CallFact::Invoked(client, operation) => {
-                let others = self.by_client.iter().filter(|(other, _)| *other != client);
-                let after = others.map(|(other, calls)| (*other, returned(calls))).filter(|(_, count)| *count > 0);
+                let others = self.by_client.keys().filter(|other| *other != client);
+                let after =
+                    others.map(|other| (*other, self.returned_in_order(*other))).filter(|(_, count)| *count > 0);
                 let call = Call { operation: operation.clone(), after: after.gather(), answer: None };
                 self.by_client.entry(*client).or_default().push(call);
             }
-            CallFact::Returned(client, answer) => {
-                let open = self.by_client.get_mut(client).and_then(|calls| calls.last_mut());
-                match open.filter(|call| call.answer.is_none()) {
-                    Some(call) => call.answer = Some(answer.clone()),
-                    None => self.has_stray_return = true,
-                }
-            }
+            CallFact::Returned(client, answer) => self.answer(*client, self.of(*client).len().checked_sub(1), answer),
         }
     }
 }
 
-fn returned<O, A>(calls: &[Call<O, A>]) -> usize {
-    calls.iter().filter(|call| call.answer.is_some()).count()
-}
-
 impl<O: Datum, A: Datum> Operations<O, A> {
+    /// Gives the call of `client` with this index its answer. Without such an open call, the return is stray.
+    pub(crate) fn answer(&mut self, client: Id, call_ix: Option<usize>, answer: &A) {
+        let call = call_ix.and_then(|call_ix| Some((call_ix, self.by_client.get_mut(&client)?.get_mut(call_ix)?)));
+        let Some((call_ix, call)) = call.filter(|(_, call)| call.answer.is_none()) else {
+            self.has_stray_return = true;
+            return;
+        };
+        call.answer = Some(answer.clone());
+
+        if call_ix + 1 < self.of(client).len() {
+            let invoked_counts = self.by_client.iter().map(|(client, calls)| (*client, calls.len())).gather();
+            self.overtaken.insert((client, call_ix), invoked_counts);
+        }
+    }
+
+    /// How many calls of `client` have returned before it has invoked a further one.
+    fn returned_in_order(&self, client: Id) -> usize {
+        let answered_count = self.of(client).iter().filter(|call| call.answer.is_some()).count();
+        answered_count - self.overtaken.keys().filter(|(own, _)| *own == client).count()
+    }
+
     /// The same calls with other answers.
     pub(crate) fn with_answers(&self, replace: impl Fn(&A) -> A) -> Self {
         let mut calls = self.clone();
@@ -198,9 +224,10 @@ impl<O: Datum, A: Datum> Operations<O, A> {
 
     /// Ends the running condition if an answer belongs to no call, so that its property cannot hold.
     pub(crate) fn refuse_stray_return(&self) {
-        if self.has_stray_return {
+        if self.has_stray_return && !survey::is_running() {
             let reason = "a client returns an answer while it has no open call, so that answer cannot be checked; \
-                          record each call with `invoke`, and its answer only once";
+                          record each call with `invoke`, and its answer only once. If the calls of two tasks \
+                          overlap, each task must record its own answer";
             Refusal::new(reason).by_mistake().raise();
         }
     }
@@ -214,27 +241,6 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     pub fn calls(&self) -> impl Iterator<Item = (Id, &Call<O, A>)> {
         self.by_client.iter().flat_map(|(client, calls)| calls.iter().map(|call| (*client, call)))
     }
-}
-
-thread_local! {
-    /// The answered calls for which this thread has searched a linearization. `None` before the first search.
-    static JUDGED: Cell<Option<usize>> = const { Cell::new(None) };
-}
-
-/// Tells the checker that the running condition judges so many answers of calls.
-///
-/// A property whose condition calls this, and never with more than 0, is *not tested*. [`Operations`] calls it. So should a
-/// condition that checks linearizability in another way, also when it has nothing to check.
-pub fn count_answers(answers: usize) {
-    JUDGED.set(Some(JUDGED.get().unwrap_or(0).saturating_add(answers)));
-}
-
-/// The number of answered calls for which `condition` searches a linearization. `None` if it searches none. A condition
-/// is a closure, so only running it shows whether it is about linearizability.
-pub(crate) fn judged_answers(condition: impl FnOnce()) -> Option<usize> {
-    JUDGED.set(None);
-    condition();
-    JUDGED.take()
 }
 
 /// Lists the calls, each with its client, its operation and its answer.

@@ -354,6 +354,17 @@ impl PropertyConditions for DesignSystem {
     }
 
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        let has_no_step = |state: &[Word]| {
+            let mut successors = Successors::default();
+            self.successors(state, &mut successors);
+            successors.is_empty()
+        };
+        let is_claim =
+            property_ix < self.properties.own_cards().len() && !self.properties()[property_ix].kind.is_witness();
+        if is_claim && self.initial().iter().all(|state| has_no_step(state)) {
+            return Some(Vacuity::Standstill);
+        }
+
         let property = PropertySet::EMPTY.with(property_ix);
         let was_pending = self.graph.as_ref()?.ever_pending.load(Ordering::Relaxed) >> property_ix & 1 == 1;
 

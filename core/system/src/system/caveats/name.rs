@@ -162,10 +162,10 @@ names! {
         "With `--against`: no check notices an edit, or a property of the base is no longer checked",
         "add a check or a property that shows the edit";
     CannotFail, "cannot-fail", Warning, None,
-        "An invariant, or one of its assertions, also passes in all made-up states",
+        "An invariant, or one of its assertions, also passes in all made-up states, or that test did not finish",
         "fix the model or the property, or add a deviation that breaks it";
     NeverRan, "never-ran", Warning, None,
-        "No step of any check has reached some lines of the model",
+        "No step of any check has reached some lines of the model, or a role never acts",
         "allow more faults or use a larger instance, or remove the code";
     UnusedFault, "unused-fault", Warning, None,
         "A fault was allowed, and cannot happen in this instance",

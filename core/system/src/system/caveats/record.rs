@@ -210,6 +210,8 @@ impl Caveat {
             ),
             Subject::AllDeliveries => f.write_str("no message ever arrives: the assumptions rule out every delivery"),
             Subject::AllSteps => f.write_str("no node takes a step: the assumptions rule out each one"),
+            Subject::UnfinishedTest(property) => write!(f, "the test whether {property} can fail did not finish"),
+            Subject::KeptFailure => write!(f, "{wording}the model later receives the {text} of a failed task"),
             Subject::Oversight(oversight) => write!(f, "{oversight}"),
             Subject::Observation(observation) => f.write_str(observation.clause()),
         }
@@ -228,7 +230,7 @@ fn constant_fields_clause(fields: &[String]) -> String {
 impl From<Oversight> for Caveat {
     fn from(oversight: Oversight) -> Self {
         let kind = match oversight {
-            Oversight::NeverRan(_) => Kind::NeverRan,
+            Oversight::NeverRan(_) | Oversight::IdleRole { .. } => Kind::NeverRan,
             Oversight::IgnoredDuration { .. } => Kind::IgnoredDuration,
             _ => Kind::Oversight,
         };

@@ -65,6 +65,10 @@ pub enum Subject {
     DefaultBound,
     /// The observation by which the states of real nodes are compared.
     Observation(Observation),
+    /// An invariant whose test on made-up states has ended without a result.
+    UnfinishedTest(String),
+    /// A task that has failed, and that a node keeps without awaiting it. The caveat's text names its exception.
+    KeptFailure,
 }
 
 impl Subject {
@@ -72,6 +76,7 @@ impl Subject {
     pub fn property(&self) -> Option<&str> {
         match self {
             Self::Property(property)
+            | Self::UnfinishedTest(property)
             | Self::Vacuous { property, .. }
             | Self::Off { property, .. }
             | Self::Assertion { property, .. }
@@ -95,6 +100,7 @@ impl Subject {
             Self::Vacuous { property: name, .. }
             | Self::Off { property: name, .. }
             | Self::Assertion { property: name, .. }
+            | Self::UnfinishedTest(name)
             | Self::Assumption(name) => std::slice::from_ref(name),
             Self::Deviations(names) => names,
             _ => &[],

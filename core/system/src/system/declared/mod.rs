@@ -77,6 +77,9 @@ pub trait Declarations {
         None
     }
 
+    /// The failed tasks in a state whose exceptions are yet to be received, each as `worker at worker.py:23`.
+    fn kept_failures(&self, state: &[u32]) -> Vec<String>;
+
     /// After a search: the caveats of the model as a whole, which need no [run](Self::reach) to confirm them.
     /// `is_complete` is whether the search has seen every state, or has proved the properties.
     fn caveats(&self, is_complete: bool) -> Vec<Caveat>;

@@ -27,4 +27,13 @@ pub struct Rejections {
     pub idle: Vec<Lines>,
     /// The fields that the invariant reads, and that never change.
     pub constant: Vec<String>,
+    /// Whether the test has ended before it could tell which assertions are idle.
+    pub is_unfinished: bool,
+}
+
+impl Rejections {
+    /// The result of a test that a limit or a failure has ended.
+    pub fn unfinished() -> Self {
+        Self { is_unfinished: true, ..Self::default() }
+    }
 }
