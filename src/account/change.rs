@@ -322,7 +322,7 @@ pub(super) fn finding_and_sentence<'a>(
     let trace = checked.outcome().and_then(|outcome| outcome.traces[*property_ix].as_ref());
     let finding = trace.map(|trace| Finding::of(trace, run.catalogue));
 
-    let mut clauses = Vec::new();
+    let mut clauses = Vec::from_iter(finding.is_none().then(|| "Its run was too large to record".to_owned()));
     if let Some(Finding { trace, labels, .. }) = &finding {
         clauses.push(divergence_clause(divergence, "the base", trace, labels));
         if let Some(undone) = undone {

@@ -100,7 +100,7 @@ impl<'a> ChangeAccount<'a> {
         let Regression { changed, checked, .. } = regression;
         let origin = &run.checks[changed.check_ix];
         let (finding, sentence) = finding_and_sentence(&regression.shown, checked, run);
-        let property = finding.as_ref().map_or("", |finding| &finding.trace.property);
+        let property = finding.as_ref().map_or(&changed.flips[0].property, |finding| &finding.trace.property);
 
         let protocol = visible(&origin.check.instance.protocol);
         let unnoticed = if survey.is_noticed { String::new() } else { format!("{}, but ", unnoticed(survey, run)) };
@@ -264,7 +264,6 @@ pub(crate) fn excuse_text(excuse: &Excuse) -> String {
         Excuse::BaseUnsafe(property) | Excuse::BaseFails(property) => {
             format!("the base violates {} there", visible(property))
         }
-        Excuse::BaseUndecided => "the base is undecided there, and may have it too".to_owned(),
         Excuse::CheckUnsafe => "that check has a deviation or a violation already".to_owned(),
         Excuse::OtherNetwork => "no check requires that network".to_owned(),
         Excuse::Declared(name) => format!("`{}` expects it", visible(name)),

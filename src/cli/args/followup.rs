@@ -40,11 +40,11 @@ pub(crate) struct FollowupArgs {
     ///
     /// Work is counted in steps, so the result is the same on every machine.
     ///
-    /// With --against, the checks grow if an edit makes none fail. A neighbour of a check has a parameter changed by -1,
-    /// +1 or +2, another option, or one more fault, and may then grow by another step. The first violation where the base
-    /// holds fails the run as `missed`, with the check to add to the spec. So does one that the base cannot run, because it
-    /// has a new parameter, value, role or property. In a fork, the instances that the original is known to fail get half
-    /// as much again. `0` searches none.
+    /// With --against, the checks grow if an edit makes none fail. A neighbour of a check has a parameter changed by
+    /// -1, +1 or +2, another option, or one more fault, and may then grow by another step. The first violation that is
+    /// not found in the base too fails the run as `missed`, with the check to add to the spec. So does one that the
+    /// base cannot run, because it has a new parameter, value, role or property. In a fork, the instances that the
+    /// original is known to fail get half as much again. `0` searches none.
     #[arg(long, value_name = "N", requires = "growing")]
     pub(crate) work: Option<u32>,
     /// With --against: limit the search beside the checks by the clock, instead of the default work

@@ -11,6 +11,7 @@ use super::changed::Changed;
 use super::divergence::{self, Divergence};
 use super::error::VersionError;
 use super::locate::{Clues, Edits, Place, Places, Undone};
+use super::replay::instance_for_run;
 use super::runs::{self, Runs, Side};
 use super::version::{Answer, Answers, Question, Version};
 use super::walker::Local;
@@ -114,20 +115,11 @@ pub(super) fn blame_feature(
 }
 
 impl<'a> Case<'a> {
-    /// `None` if the base is undecided, and may have the same violation.
-    pub(super) fn new(subject: Subject<'a>, changed: Changed, old: Answers) -> Option<Self> {
+    pub(super) fn new(subject: Subject<'a>, changed: Changed, old: Answers) -> Self {
         let is_new = |trace: &Trace| changed.flips.iter().any(|it| it.property == trace.property && it.steps.is_some());
         let traces = subject.outcome.traces.iter().enumerate().filter_map(|(ix, trace)| Some((ix, trace.as_ref()?)));
         let violation = traces.filter(|(_, it)| is_new(it)).min_by_key(|(_, it)| Rank::of(subject.checked, it));
-        let is_unknown = changed.flips.iter().all(|flip| flip.before == Some(Answer::Undecided));
-        let may_be_shared = |(_, trace): (usize, &Trace)| {
-            let labels = Labels::of(trace, &[subject.entry]);
-            matches!(
-                subject.diverge(trace, &labels, &subject.base.version, &old.instance),
-                Divergence::Never | Divergence::Unknown(_)
-            )
-        };
-        (!is_unknown || !violation.is_some_and(may_be_shared)).then_some(Self { changed, subject, old, violation })
+        Self { changed, subject, old, violation }
     }
 
     pub(super) fn rank(&self) -> Rank {
@@ -179,7 +171,8 @@ impl<'a> Case<'a> {
         let work = pool.left() / UNDONE_DIVISOR;
 
         // A property that raises is violated, and only its trace shows why.
-        let question = Question { check, entry, new, runner, work, pool: Some(pool), paths: Paths::Violations };
+        let question =
+            Question { check, entry, new, traces: &[], runner, work, pool: Some(pool), paths: Paths::Violations };
         let base_raises = LazyCell::new(|| self.old.raises || base.version.answers(question).is_ok_and(|it| it.raises));
         let trial = |version: &Version| match version.answers(question) {
             Ok(answers) if answers.raises && !*base_raises => Undone::Broken,
@@ -250,7 +243,8 @@ impl<'a> Subject<'a> {
         }
 
         let work = Purpose::Base.work(entry).max(outcome.work.saturating_mul(BASE_FACTOR));
-        let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
+        let traces = &outcome.traces;
+        let question = Question { check, entry, new, traces, runner, work, pool: None, paths: Paths::None };
         // The file of a share keeps the error as text.
         let ask = || base.version.answers(question).map_err(|error| error.to_string());
         let old = runner.division().remembered(&Key::Base(&digest_of(check)), ask);
@@ -265,29 +259,23 @@ impl<'a> Subject<'a> {
             Ok(old) => old,
             Err(reason) => return Ok(Compared::OnlyInNew(reason)),
         };
-        let undecided =
-            || VersionError::Undecided { version: if new.is_open() { "the new version" } else { "the base" } };
         match Changed::of(self.ix, outcome, &old, new) {
-            Some(changed) => {
-                Case::new(self, changed, old).map(|case| Compared::Changed(Box::new(case))).ok_or_else(undecided)
-            }
-            None if new.is_open() || old.is_open() => Err(undecided()),
+            Some(changed) => Ok(Compared::Changed(Box::new(Case::new(self, changed, old)))),
+            None if new.is_open() => Err(VersionError::Undecided { version: "the new version" }),
+            None if old.is_open() => Err(VersionError::Undecided { version: "the base" }),
             None => Ok(Compared::Same { has_counts: old.comparable_counts(new).is_some() }),
         }
     }
 
     fn diverge(self, trace: &Trace, labels: &Labels, other: &Version, instance: &Instance) -> Divergence {
-        // A counterexample may come from a further search: with a shorter tick, or one that consumes ignored messages.
-        let mut instance = instance.clone();
-        let found_in = &trace.instance.environment;
-        if instance.environment == self.check.instance.environment {
-            instance.environment = found_in.clone();
-        }
-        instance.environment.no_op = found_in.no_op;
+        let instance = instance_for_run(instance, &self.check.instance.environment, &trace.instance.environment);
         let follow = || {
             let mut own = Local::new(self.entry, &trace.instance)?;
             divergence::divergence(trace, labels, &mut own, &mut *other.walker(&instance, self.runner)?)
         };
-        guarded(self.entry, self.runner, follow).unwrap_or_else(|error| Divergence::Unknown(error.to_string()))
+
+        // One run is short, and a search of the base may have used up the time.
+        let untimed = self.runner.total_time(None);
+        guarded(self.entry, untimed, follow).unwrap_or_else(|error| Divergence::Unknown(error.to_string()))
     }
 }

@@ -89,7 +89,7 @@ fn only_in_base(
     violated.retain(|name| {
         let check = &CheckRequest { selected: vec![name.clone()], ..checked.check.clone() };
         let work = Purpose::Losses.work(entry);
-        let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
+        let question = Question { check, entry, new, traces: &[], runner, work, pool: None, paths: Paths::None };
         guarded(entry, runner, || base.version.answers(question))
             .is_ok_and(|old| old.verdict(name) == Some(Answer::Holds))
     });

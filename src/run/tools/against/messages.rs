@@ -19,6 +19,8 @@ use quorate_core::trace::Step;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::replay::Counterexample;
+
 pub(super) const VERSION: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -61,6 +63,9 @@ pub(super) struct BaseCheck {
     pub(super) threads: usize,
     /// With traces, the answers also say whether a property raises.
     pub(super) has_traces: bool,
+    /// It replays those whose property its search leaves undecided.
+    #[serde(default)]
+    pub(super) counterexamples: Vec<Counterexample>,
 }
 
 #[derive(Serialize, Deserialize)]

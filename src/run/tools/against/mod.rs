@@ -8,6 +8,7 @@
 //! | `case`, `group` | the comparison of one check; the checks that share a cause |
 //! | `survey` | searching the neighbours of a check for what an edit breaks |
 //! | `regression` | whether a violation in a neighbour counts against the edit |
+//! | `replay` | whether an undecided base has a new counterexample too |
 //! | `known` | the instances that the original of a fork is known to fail |
 //! | `lost` | the progress that only the original of a fork makes while a node stays down |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
@@ -31,6 +32,7 @@ mod lost;
 mod messages;
 mod program;
 mod regression;
+mod replay;
 mod runs;
 #[cfg(feature = "commands")]
 mod serve;

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | violates any safety property, or the same property | does not count |
 //! | holds | counts |
-//! | is undecided | counts, unless the base may have the same run |
+//! | is undecided, also after a [replay](super::replay) of the run | counts |
 //! | lacks the property | counts, unless it is one of liveness and the base fails there too |
 //! | cannot run the instance | counts, unless the neighbour fails without the new values too |
 //!
@@ -25,6 +25,7 @@ use toml_edit::{InlineTable, Value};
 
 use super::case::{Base, Case, Shown, Subject, blame_feature, guarded};
 use super::changed::{Changed, Flip};
+use super::divergence::Divergence;
 use super::error::VersionError;
 use super::locate::Places;
 use super::version::{Answer, Answers, Question, broken_safety, is_safety};
@@ -53,7 +54,7 @@ pub(crate) struct Regression {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Baseline {
     Holds,
-    /// It is undecided, and lacks the run of the violation.
+    /// It is undecided, and a replay of the run has shown no violation.
     Undecided,
     LacksProperty,
     /// It lacks a parameter, a value or a role of the instance.
@@ -74,8 +75,6 @@ pub(crate) enum Excuse {
     BaseUnsafe(String),
     /// The base violates this other kind of property in the same instance.
     BaseFails(String),
-    /// The base is undecided, and may have the same violation.
-    BaseUndecided,
     /// The check of the neighbour has a deviation, or violates a safety property.
     CheckUnsafe,
     /// The check with this name expects a violation there.
@@ -140,7 +139,9 @@ impl Suspect<'_> {
         let new = Answers { has_stopped: true, ..Answers::of(&self.checked.check, self.outcome) };
         let counted = match self.ask_base(&check, &new) {
             Ok(old) => self.compare(&check, old),
-            Err(_) if self.runner.for_trials().is_cut() => Err(Excuse::BaseUndecided),
+            Err(_) if self.runner.interrupt().is_set() => {
+                self.compare(&check, Answers::unsearched(&check, self.outcome.properties.clone()))
+            }
             Err(reason) => self.of_new_instance(&check, reason.to_string()),
         };
         counted.map_or_else(Judgement::Excused, |(regression, places)| Judgement::Counts(Box::new(regression), places))
@@ -165,8 +166,11 @@ impl Suspect<'_> {
     fn ask_base(&self, check: &CheckRequest, new: &Answers) -> Result<Answers, VersionError> {
         let Self { entry, runner, .. } = *self;
         let work = Purpose::Base.work(entry);
-        let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
-        guarded(entry, runner, || self.base.version.answers(question))
+        let traces = &self.outcome.traces;
+        let question = Question { check, entry, new, traces, runner, work, pool: None, paths: Paths::None };
+
+        // The time of the run limits the search of the base, but not its replay.
+        guarded(entry, runner.total_time(None), || self.base.version.answers(question))
     }
 
     /// The violated properties, each with the verdict of the base if that has run.
@@ -209,8 +213,8 @@ impl Suspect<'_> {
         let spec = self.spec(check, Some(&old));
         let Self { check_ix, entry, checked, outcome, base, runner, .. } = *self;
         let subject = Subject { ix: check_ix, check, entry, checked, outcome, base, runner };
-        let case = Case::new(subject, self.changed(flips), old).ok_or(Excuse::BaseUndecided)?;
-        let (shown, places) = case.blame(&[]).ok_or(Excuse::BaseUndecided)?;
+        let case = Case::new(subject, self.changed(flips), old);
+        let (shown, places) = case.blame(&[]).unwrap_or_else(|| self.without_run(&case.changed.flips[0]));
         Ok((self.regression(case.changed, baseline, shown, spec), places))
     }
 
@@ -253,9 +257,19 @@ impl Suspect<'_> {
         self.unless_other_steps_suffice(&flips)?;
 
         let traces = self.outcome.violated().filter_map(|ix| Some((ix, self.outcome.traces[ix].as_ref()?)));
-        let worst = traces.min_by_key(|(_, trace)| Rank::of(self.checked, trace)).ok_or(Excuse::BaseUndecided)?;
-        let (shown, places) = blame_feature(worst, self.entry, &self.base.edits, reason);
+        let (shown, places) = match traces.min_by_key(|(_, trace)| Rank::of(self.checked, trace)) {
+            Some(worst) => blame_feature(worst, self.entry, &self.base.edits, reason),
+            None => self.without_run(&flips[0]),
+        };
         Ok((self.regression(self.changed(flips), Baseline::LacksInstance, shown, self.spec(check, None)), places))
+    }
+
+    /// What is shown of a violation whose run was too large to record.
+    fn without_run(&self, Flip { property, .. }: &Flip) -> (Shown, Places) {
+        let property_ix = self.outcome.properties.iter().position(|card| card.name == *property);
+        let property_ix = property_ix.expect("the flips are those of the outcome");
+        let divergence = Divergence::Unknown("it was not recorded".to_owned());
+        (Shown::Violation { property_ix, divergence, undone: None }, self.base.edits.unblamed(Some(property)))
     }
 
     /// Fails if the neighbour has a new value and another step, such as a crash, that the base does not survive either.
@@ -266,16 +280,13 @@ impl Suspect<'_> {
 
         let check = CheckRequest { instance: self.without_new_values.clone(), ..self.request.clone() };
         let new = Answers { has_stopped: true, ..Answers::of(&self.checked.check, self.outcome) };
-        let old = self.ask_base(&check, &new).map_err(|_| Excuse::BaseUndecided)?;
+        let Ok(old) = self.ask_base(&check, &new) else { return Ok(()) };
         if let Some(property) = old.broken_safety {
             return Err(Excuse::BaseUnsafe(property));
         }
 
-        match flips.iter().find(|flip| old.verdict(&flip.property) == Some(Answer::Violated)) {
-            _ if flips.iter().any(|flip| matches!(old.verdict(&flip.property), Some(Answer::Holds) | None)) => Ok(()),
-            Some(flip) => Err(Excuse::BaseFails(flip.property.clone())),
-            None => Err(Excuse::BaseUndecided),
-        }
+        let has_all = flips.iter().all(|flip| old.verdict(&flip.property) == Some(Answer::Violated));
+        if has_all { Err(Excuse::BaseFails(flips[0].property.clone())) } else { Ok(()) }
     }
 
     /// Fails if a check expects these violations, or that of any safety property, in an instance that stands for this

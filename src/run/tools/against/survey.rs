@@ -5,7 +5,7 @@
 //! default. No check changes. The instances with `learners = 1` are searched first, because the base lacks that value, and
 //! then those with more servers or crashes.
 //!
-//! Each violation is [judged](super::regression). The first that certainly counts ends the survey. Every other one is
+//! Each violation is [judged](super::regression). The first that counts ends the survey. Every other one is
 //! kept with the reason why it does not count.
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use super::case::Base;
 use super::locate::Places;
-use super::regression::{Baseline, Excuse, Judgement, Regression, Suspect};
+use super::regression::{Excuse, Judgement, Regression, Suspect};
 use super::version::ParameterRow;
 use crate::project::Workspace;
 use crate::run::growth::neighbours::{Change, value};
@@ -120,20 +120,6 @@ struct Violations {
 }
 
 impl Violations {
-    fn is_certain(&self) -> bool {
-        self.regression.as_ref().is_some_and(|(regression, _)| regression.baseline != Baseline::Undecided)
-    }
-
-    /// A survey shows one regression: the first that is certain, or else the first. The others are listed.
-    fn add_regression(&mut self, regression: Regression, places: Places) {
-        let is_shown = self.regression.is_none() || regression.baseline != Baseline::Undecided;
-        let listed = if is_shown { self.regression.replace((regression, places)) } else { Some((regression, places)) };
-        if let Some((Regression { changed, difference, .. }, _)) = listed {
-            let violated = changed.flips.into_iter().map(|flip| flip.property).collect();
-            self.add_uncounted(changed.check_ix, &difference, violated, &Excuse::BaseUndecided);
-        }
-    }
-
     fn add_uncounted(&mut self, check_ix: usize, difference: &str, violated: Vec<String>, excuse: &Excuse) {
         for property in violated {
             let difference = difference.to_owned();
@@ -341,9 +327,8 @@ impl Guide for EditGuide<'_> {
         match judgement {
             Judgement::Counts(regression, places) => {
                 let simpler = if is_relaxed { self.without_duplicates(growth, candidate, &regression) } else { None };
-                let (regression, places) = simpler.unwrap_or((*regression, places));
-                self.violations.add_regression(regression, places);
-                if self.violations.is_certain() { Reaction::Stop } else { Reaction::SkipInstance }
+                self.violations.regression = Some(simpler.unwrap_or((*regression, places)));
+                Reaction::Stop
             }
             Judgement::Excused(excuse) => {
                 let outcome = checked.outcome().expect("it has a violation");

@@ -6,20 +6,21 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use quorate_core::engine::{Ended, Method, Paths, Verdict};
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave};
+use quorate_core::engine::{Ended, Method, Paths, Statistics, StopReason, Verdict};
 use quorate_core::model::{Domain, ParamValue};
-use quorate_core::system::PropertyKind;
-use quorate_core::trace::Labels;
+use quorate_core::system::{PropertyCard, PropertyKind};
+use quorate_core::trace::{Labels, Trace};
 use serde::{Deserialize, Serialize};
 use toml_edit::{InlineTable, Value};
 
 use super::error::VersionError;
 use super::messages::{BaseCheck, Request};
 use super::program::{Program, Remote};
+use super::replay::Counterexample;
 use super::walker::{Local, Walker};
 use crate::project::ModelOptions;
-use crate::run::result::{CheckOutcome, lockable_counts};
+use crate::run::result::{CheckConclusion, CheckOutcome, lockable_counts};
 use crate::run::runner::Runner;
 use crate::run::trial::{Purpose, Trial, WorkPool};
 use crate::spec::{self, CheckRequest, Expected, Lock, Source};
@@ -100,6 +101,22 @@ impl Answers {
         }
     }
 
+    /// The answers of a version that had no time to search for these properties.
+    pub(super) fn unsearched(check: &CheckRequest, properties: Vec<PropertyCard>) -> Self {
+        Self::of(check, &CheckOutcome::unfinished(check, properties, Statistics::default(), StopReason::Time))
+    }
+
+    /// Records a violation that a replay has found.
+    fn add_violation(&mut self, card: &PropertyCard) {
+        for (_, answer) in self.verdicts.iter_mut().filter(|(name, _)| *name == card.name) {
+            *answer = Answer::Violated;
+        }
+        self.raises |= card.name == HANDLERS_BEHAVE;
+        if is_safety(card.kind) {
+            self.broken_safety.get_or_insert_with(|| card.name.clone());
+        }
+    }
+
     /// Whether a limit has left a property undecided.
     pub(super) fn is_open(&self) -> bool {
         self.is_cut && self.verdicts.iter().any(|(_, answer)| *answer == Answer::Undecided)
@@ -122,6 +139,8 @@ pub(super) struct Question<'a> {
     /// The new version.
     pub(super) entry: &'a dyn Entry,
     pub(super) new: &'a Answers,
+    /// The runs of the new version. Those of its violations are replayed where a search does not decide.
+    pub(super) traces: &'a [Option<Trace>],
     pub(super) runner: Runner<'a>,
     /// The work of each search, unless the check has a limit on time.
     pub(super) work: u64,
@@ -135,6 +154,9 @@ impl Question<'_> {
     /// With expectations, the search stops where that of the new version would.
     fn base_check(self, with_expectations: bool) -> Result<BaseCheck, VersionError> {
         let check = self.check;
+        let is_violation = |trace: &&Trace| self.new.verdict(&trace.property) == Some(Answer::Violated);
+        let violations = self.traces.iter().flatten().filter(is_violation);
+
         Ok(BaseCheck {
             protocol: check.instance.protocol.clone(),
             keys: self.keys(with_expectations)?,
@@ -146,6 +168,7 @@ impl Question<'_> {
             work: check.limits.time.is_none().then_some(self.work),
             threads: self.runner.allowance().threads,
             has_traces: self.paths != Paths::None,
+            counterexamples: violations.map(|trace| Counterexample::of(trace, check)).collect(),
         })
     }
 
@@ -248,27 +271,40 @@ pub(super) fn decide(
         None => trial.with_any_work(),
     };
 
+    let narrowed = CheckRequest { selected: asked.selected.clone(), skipped: asked.skipped.clone(), ..check.clone() };
+    let mut cards = check.properties(entry);
+    cards.retain(|card| narrowed.includes(&card.name));
     if !asked.selected.is_empty() || !asked.skipped.is_empty() {
-        let narrowed =
-            CheckRequest { selected: asked.selected.clone(), skipped: asked.skipped.clone(), ..check.clone() };
-        let names = check.properties(entry).into_iter().map(|card| card.name);
-        trial = trial.about(names.filter(|name| narrowed.includes(name)));
+        trial = trial.about(cards.iter().map(|card| card.name.clone()));
     }
+    cards.push(handlers_behave());
 
     // The work on threads varies a little, so it must not be taken from a pool.
     let checked = match pool {
         Some(pool) => trial.paid_from(pool).decide().checked,
         None => trial.decide_on_threads().checked,
     };
-    match (checked.outcome(), checked.conclusion.error()) {
+    let mut answers = match (checked.outcome(), checked.conclusion.error()) {
         (Some(outcome), _) => {
             let answers = Answers::of(&checked.check, outcome);
             let raises = || checked.traces().any(|trace| Labels::of(trace, &[entry]).breakdown().is_some());
-            Ok(Answers { raises: answers.raises || raises(), ..answers })
+            Answers { raises: answers.raises || raises(), ..answers }
         }
-        (None, Some((_, sentence))) => Err(VersionError::Failed(sentence)),
-        (None, None) => Err(VersionError::NotRun),
+        _ if matches!(checked.conclusion, CheckConclusion::OutOfTime) => Answers::unsearched(&check, cards.clone()),
+        (None, Some((_, sentence))) => return Err(VersionError::Failed(sentence)),
+        (None, None) => return Err(VersionError::NotRun),
+    };
+
+    // A replay is short, so it needs none of the time or the work, which the search may have used up.
+    for run in &asked.counterexamples {
+        if answers.verdict(&run.property) == Some(Answer::Undecided)
+            && let Some(card) = cards.iter().find(|card| card.name == run.property)
+            && run.replays_on(entry, &check)
+        {
+            answers.add_violation(card);
+        }
     }
+    Ok(answers)
 }
 
 /// The check with the defaults of this version. An error has no place and no advice, because no user wrote this spec.
