@@ -44,13 +44,9 @@ fn checked_in<'a>(variant: &TriedDeviation<'a>) -> &'a str {
 /// The report as text.
 pub(crate) fn as_text(variants: &[TriedDeviation<'_>]) -> String {
     let mut text: String = variants.iter().map(one).collect();
-    if variants.iter().any(|variant| variant.plain_depth().is_some()) {
+    if variants.iter().any(|variant| variant.is_open() && variant.unsupported().is_none()) {
         let note =
-            "the protocol without deviations may fail beyond the searched depth; raise the limits (`--max-states`)";
-        text += &format!("{}: {note}\n", paint(DOUBTFUL, "note"));
-    }
-    if variants.iter().any(|variant| variant.caught() == Caught::Undecided && variant.unsupported().is_none()) {
-        let note = "to decide more, raise the limits (`--max-states`), or run `check --deviation NAME`, which has more searches";
+            "to decide more, raise the limits (`--max-time`); one on states or depth allows only the full search";
         text += &format!("{}: {note}\n", paint(DOUBTFUL, "note"));
     }
     text

@@ -38,6 +38,7 @@ mod stalled;
 mod symmetric;
 mod twins;
 mod unread_facts;
+mod variants;
 mod long {
     pub mod first_counter;
     pub mod kafka;

@@ -295,13 +295,13 @@ pub(crate) struct VariantsArgs {
     pub(crate) protocol: String,
     #[command(flatten)]
     pub(crate) instance: InstanceArgs,
-    /// Stop each run after this many distinct states
-    #[arg(long, value_name = "N", default_value_t = 300_000)]
-    pub(crate) max_states: u64,
+    /// Use only the full search, and stop each run after this many distinct states
+    #[arg(long, value_name = "N")]
+    pub(crate) max_states: Option<u64>,
     /// Explore at most this many steps from the initial state
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
-    /// Time limit for each run: `60s`, `5m`
+    /// Time limit for each search: `60s`, `5m` [default: the work of about 20 seconds]
     #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for all runs together; the remaining deviations are undecided

@@ -23,8 +23,7 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
     if let Some(sentence) = unknown_target(entry) {
         return Err(Error::Usage(sentence));
     }
-    let limits =
-        Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
+    let limits = Limits { states: args.max_states, depth: args.max_depth, time: args.time, memory_bytes: args.memory };
     let targets = std::slice::from_ref(&args.protocol);
     let given = if args.share.has_ledger() { checks(workspace, targets, Some(&model))? } else { Vec::new() };
     let sharing = Sharing::begin(session, &args.share, &given, None)?;

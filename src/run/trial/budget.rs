@@ -49,7 +49,7 @@ pub(crate) enum Purpose {
     CallsOfProof,
     /// Has an earlier version written the lock? The search ends at the locked count.
     FormerCounts,
-    /// Which timers and saves does a model use near its start?
+    /// Which timers and saves does a small model use?
     Features,
     /// What are the states made of?
     Census,
@@ -71,6 +71,8 @@ pub(crate) enum Purpose {
     Growth,
     /// All smaller instances of a check that stays undecided.
     PartialResults,
+    /// Does a deviation break what it names, where the full search has not ended? The work is for one search.
+    Variants,
     /// One search of an audit by deviations, for which the user sets the states.
     Audit,
     /// All searches of an audit of safeguards.
@@ -136,6 +138,7 @@ impl Purpose {
             Self::Remedy => (Some(100), InAll(UNIT)),
             Self::TriedRemedy => (None, InAll(2 * UNIT)),
             Self::Bounds => (None, InAll(30 * UNIT)),
+            Self::Variants => (None, InAll(20 * UNIT)),
             Self::Losses => (None, InAll(10 * UNIT)),
             Self::PartialResults => (None, InAll(8 * UNIT)),
             Self::Safeguards | Self::Base => (None, InAll(60 * UNIT)),

@@ -57,6 +57,7 @@ fn limits_leave_deviations_undecided() {
 fn caught_needs_a_complete_search_of_the_correct_protocol() {
     let project = without_specs("variants-depth");
     let args = ["variants", "turnstile", "--max-depth", "4"];
+    assert_eq!(project.run(&args).exit, Exit::Undecided);
     let out = project.run(&args).out;
     assert!(
         out.contains("let-all-in  violated, but the protocol without the deviation was searched only to depth 4"),

@@ -1,12 +1,16 @@
 //! Runs a protocol with and without each deviation, and judges whether each breaks what it names.
 
+mod further;
+
 use quorate_core::cluster::Entry;
 use quorate_core::engine::{Limits, Paths, StopWhen, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::memory::Ceiling;
 use quorate_core::model::DeviationCard;
+use quorate_core::system::caveats::Kind;
 use serde::Serialize;
 
+use self::further::FurtherSearches;
 use super::breakage::Breakage;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
@@ -18,6 +22,8 @@ use crate::spec::{CheckRequest, Expected};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
 const INSTANCES_MAX: usize = 3;
+/// Without a limit of the user's, the full search ends at this many states, and the [others](further) follow.
+const FULL_STATES_MAX: u64 = 300_000;
 
 /// The runs without and with a deviation.
 type Pair = [CheckResult; 2];
@@ -96,22 +102,26 @@ pub(crate) fn try_each(
     let mut found: Vec<Option<Pair>> = cards.iter().map(|_| None).collect();
     let _ceiling = Ceiling::new(limits.memory_bytes);
     let runner = runner.paths(Paths::None).stop_when(StopWhen::Never);
+    let mut further = FurtherSearches::new(entry, runner.for_trials(), limits.time.is_some());
+
     for round in 0..INSTANCES_MAX {
         let is_open = |ix: usize| found[ix].as_ref().is_none_or(|pair| is_unfair(&cards[ix], pair));
-        let open: Vec<(usize, &CheckRequest)> = (0..cards.len())
+        let open: Vec<(usize, [CheckRequest; 2])> = (0..cards.len())
             .filter(|ix| division.owns(*ix) && is_open(*ix))
-            .filter_map(|ix| Some((ix, *instances[ix].get(round)?)))
+            .filter_map(|ix| Some((ix, pair(&cards[ix], instances[ix].get(round)?, entry, limits))))
             .collect();
-        let pairs = open.iter().flat_map(|(ix, check)| pair(&cards[*ix], check, entry, limits));
-        let jobs: Vec<Job<'_>> = pairs.map(|check| Job::of(check, entry)).collect();
+        let checks = open.iter().flat_map(|(_, checks)| checks);
+        let jobs = Vec::from_iter(checks.map(|check| Job::of(for_full_search(check), entry)));
         for job in &jobs {
             division.keep_code(CodeOf::Checked, entry, &job.check.instance);
         }
 
         let mut checked = runner.check_all(&jobs, listen).into_iter();
-        for (ix, _) in &open {
+        for (ix, checks) in &open {
             let (Some(plain), Some(deviant)) = (checked.next(), checked.next()) else { break };
-            let pair = [plain, deviant];
+            let mut pair = [plain, deviant];
+            further.complete(cards[*ix], checks, &mut pair);
+
             // The first instance is the smallest: a later one counts only if it is better.
             if found[*ix].is_none() || !is_unfair(&cards[*ix], &pair) {
                 found[*ix] = Some(pair);
@@ -119,6 +129,12 @@ pub(crate) fn try_each(
         }
     }
     Ok(TriedDeviations(cards.iter().copied().zip(found).filter_map(|(card, pair)| Some((card, pair?))).collect()))
+}
+
+/// A check with a limit on states, unless it has one.
+fn for_full_search(check: &CheckRequest) -> CheckRequest {
+    let limits = Limits { states: check.limits.states.or(Some(FULL_STATES_MAX)), ..check.limits };
+    CheckRequest { limits, ..check.clone() }
 }
 
 /// The runs that a share has kept for a deviation.
@@ -167,7 +183,7 @@ pub(crate) struct TriedDeviation<'a> {
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Caught {
     /// It breaks the property that it names, which holds without it; or is called harmless and breaks none. See
-    /// [`Variant::plain_depth`] for a search of the correct protocol that is incomplete.
+    /// [`TriedDeviation::plain_depth`] for a search of the correct protocol that is incomplete.
     AsNamed,
     /// It does not, though every state was seen; or it is called harmless and breaks one.
     NotAsNamed,
@@ -185,7 +201,8 @@ impl TriedDeviation<'_> {
         let (Some(plain), Some(deviant)) = (self.plain.outcome(), self.deviant.outcome()) else {
             return Caught::Undecided;
         };
-        if plain.is_same_run(deviant) {
+        let has_caveat = |kind: Kind| deviant.caveats.iter().any(|caveat| caveat.kind == kind);
+        if plain.is_same_run(deviant) || has_caveat(Kind::NeverActed) {
             // It may act beyond the bound.
             let is_cut = (0..deviant.properties.len()).any(|ix| deviant.decisions.cuts().leaves_open(ix));
             return if is_cut { Caught::Undecided } else { Caught::NeverActed };
@@ -200,7 +217,7 @@ impl TriedDeviation<'_> {
         let is_cut = all.clone().any(|ix| matches!(deviant.verdict(ix), Verdict::Undecided(_)));
         match all.into_iter().any(breaks) {
             true => Caught::NotAsNamed,
-            false if is_cut => Caught::Undecided,
+            false if is_cut || has_caveat(Kind::MayNotAct) => Caught::Undecided,
             false => Caught::AsNamed,
         }
     }
@@ -213,6 +230,11 @@ impl TriedDeviation<'_> {
         plain.decisions.clear_steps(ix, plain.properties[ix].kind)
     }
 
+    /// Whether a limit has kept a search from proving what the result says.
+    pub(crate) fn is_open(&self) -> bool {
+        self.caught() == Caught::Undecided || self.plain_depth().is_some()
+    }
+
     /// The limit of the tool that the model has hit, with the deviation or without it.
     pub(crate) fn unsupported(&self) -> Option<&Unsupported> {
         self.plain.unsupported().or(self.deviant.unsupported())
@@ -223,6 +245,7 @@ impl TriedDeviation<'_> {
         match (self.caught(), self.card.breaks) {
             _ if [self.plain, self.deviant].iter().any(|one| one.exit() == Exit::Internal) => Exit::Internal,
             _ if self.unsupported().is_some() => Exit::Usage,
+            _ if self.is_open() => Exit::Undecided,
             (Caught::AsNamed, _) => Exit::Expected,
             (Caught::NeverActed, None) | (Caught::Undecided, _) => Exit::Undecided,
             (Caught::NotAsNamed | Caught::FailsWithout | Caught::NeverActed, _) => Exit::Differs,
