@@ -276,8 +276,10 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
 
 /// Makes an `ActorModel` a protocol of a catalogue, which gives it the command line, specs, fault budgets and the explorer.
 ///
-/// `build` gets parameters from [`params!`](crate::params), or `()`. The model's network, losses and crashes are the defaults
-/// of a check. Of the builder's options, only those count that say what the conditions read. `docs/stateright.md` has an example.
+/// `build` gets parameters from [`params!`](crate::params), or `()`. The model's network, losses and crashes are the
+/// defaults of a check. Unlike in stateright, a crash can come within a handler, and can lose messages. Of the
+/// builder's options, only those count that say what the conditions read. `docs/stateright.md` has an example, and all
+/// differences.
 pub fn actor_entry<P: Params, A: SharedActor, C: Send + Sync + 'static, H: SharedHistory>(
     name: &'static str,
     build: impl Fn(P) -> QuorateBuilder<ActorModel<A, C, H>> + Send + Sync + 'static,

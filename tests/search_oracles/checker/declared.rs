@@ -317,6 +317,78 @@ fn a_condition_gets_the_history_without_a_declaration() {
     assert_eq!(work(false), work(true));
 }
 
+/// It votes once: for itself at a timeout, or for the first that asks. It saves that vote only after it has sent it.
+struct LateSaver {
+    peers: Vec<Id>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Hash)]
+struct Votes {
+    has_voted: bool,
+    /// The voters for it, sorted.
+    received: Vec<Id>,
+}
+
+impl Actor for LateSaver {
+    type Msg = Msg;
+    type State = Votes;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, saved: &Option<()>, out: &mut Out<Self>) -> Votes {
+        if saved.is_none() {
+            out.set_timer((), model_timeout());
+        }
+        Votes { has_voted: saved.is_some(), received: Vec::new() }
+    }
+
+    fn on_timeout(&self, id: Id, votes: &mut Cow<'_, Votes>, (): &(), out: &mut Out<Self>) {
+        if !votes.has_voted {
+            *votes.to_mut() = Votes { has_voted: true, received: vec![id] };
+            out.save(());
+            out.broadcast(&self.peers, &Msg::Ask(1));
+        }
+    }
+
+    fn on_msg(&self, _: Id, votes: &mut Cow<'_, Votes>, src: Id, msg: Msg, out: &mut Out<Self>) {
+        if msg == Msg::Ask(1) && !votes.has_voted {
+            votes.to_mut().has_voted = true;
+            out.send(src, Msg::Vote(1));
+            out.save(());
+        } else if msg == Msg::Vote(1)
+            && !votes.received.is_empty()
+            && let Err(ix) = votes.received.binary_search(&src)
+        {
+            votes.to_mut().received.insert(ix, src);
+        }
+    }
+}
+
+fn late_savers<const COUNT: usize>() -> QuorateBuilder<ActorModel<LateSaver>> {
+    ActorModel::new((), ())
+        .actors((0..COUNT).map(|ix| LateSaver { peers: model_peers(ix, COUNT) }))
+        .init_network(Network::new_unordered_nonduplicating([]))
+        .max_crashes(1)
+        .property(Always, "one leader", |_, state| {
+            state.actor_states.iter().filter(|it| 2 * it.received.len() > COUNT).count() <= 1
+        })
+        .quorate()
+        .reads_actors(|votes| 2 * votes.received.len() > COUNT)
+}
+
+#[test]
+fn only_an_entry_has_crashes_within_a_handler() {
+    // The full search alone has millions of states, so a reduction must give the proof.
+    let checker = late_savers::<6>().threads(1).allow_declared_reads().spawn_bfs().join();
+    checker.assert_properties();
+    assert!(checker.unique_state_count() < 1_000_000, "{}", checker.unique_state_count());
+
+    let entry = actor_entry("model", |()| late_savers::<3>());
+    assert_eq!(is_found(&entry, "one-leader", ""), Some(true));
+    assert_eq!(is_found(&entry, "one-leader", "--crashes 1,within_steps=never,in_flight=kept"), Some(false));
+}
+
 #[test]
 fn a_scenario_guides_the_check_of_actors() {
     let entry = actor_entry("model", |()| election::model(3).quorate());

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_cluster::debug_text::{text_of, value_of};
-use quorate_cluster::model::{Budget, Environment, NetworkKind};
+use quorate_cluster::model::{Budget, Environment, InFlightAtCrash, NetworkKind, WithinSteps};
 use quorate_system::sort::Arrange;
 use quorate_system::system::{Action, InFlight, Level, NodeSnapshot, Snapshot, StepKind, Value};
 use stateright::Model;
@@ -27,6 +27,9 @@ pub(super) fn kind_of<Msg, Timer, Random>(action: &ActorModelAction<Msg, Timer, 
     }
 }
 
+/// The network and the faults of a model, with the meaning that stateright gives them.
+///
+/// There a handler takes effect as a whole, and messages wait for an actor that has crashed.
 pub(in crate::foreign) fn environment<A, C, H>(model: &ActorModel<A, C, H>) -> Environment
 where
     A: Actor<Msg: Ord, Timer: Ord>,
@@ -39,6 +42,8 @@ where
     if model.max_crashes > 0 {
         environment.crashes.total = Budget::Unlimited;
         environment.crashes.at_once = model.max_crashes.try_into().map_or(Budget::Unlimited, Budget::AtMost);
+        environment.crashes.within_steps = WithinSteps::Never;
+        environment.crashes.in_flight = InFlightAtCrash::Kept;
     }
     environment
 }

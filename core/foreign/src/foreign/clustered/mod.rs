@@ -100,6 +100,7 @@ impl Entry for ActorEntry {
         if environment.loss.total.allows_any() {
             faults["loss"] = json!(environment.loss.total);
         }
+        // Only the budgets: a protocol of a catalogue has quorate's crashes, and not those of stateright.
         if environment.crashes.total.allows_any() {
             faults["crashes"] = json!({ "total": environment.crashes.total, "at_once": environment.crashes.at_once });
         }
