@@ -11,7 +11,7 @@
 
 use quorate_core::engine::{StopReason, Verdict};
 use quorate_core::system::caveats::{Caveat, Kind, Level, Subject};
-use quorate_core::system::{self, FairClass, Fairness, StepKind};
+use quorate_core::system::{self, FairClass, Fairness, FairnessOverride, StepKind};
 use quorate_core::trace;
 
 use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
@@ -195,7 +195,7 @@ pub(super) fn notable_settings(check: &CheckRequest) -> Vec<NotableSetting> {
 fn fairness_note(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> Option<Caveat> {
     let fairness = checked.fairness(property_ix)?;
     if outcome.caveats.iter().any(|caveat| caveat.kind == Kind::DeclaredFairness) {
-        return lowered_classes(fairness.choices);
+        return capped_classes(checked.check.fairness);
     }
     if outcome.verdict(property_ix) != Verdict::Holds || checked.not_tested(property_ix).is_some() {
         return None;
@@ -208,10 +208,16 @@ fn fairness_note(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usi
     }
 }
 
-/// A design with classes names their levels itself. This is the note that the check has lowered them.
-fn lowered_classes(level: system::Level) -> Option<Caveat> {
-    let text = format!("no class has more than `{}` in this check, whatever the model declares", level.word());
-    (level < system::Level::Strong).then(|| Caveat::new(Kind::DeclaredFairness, text))
+/// A design with classes names their levels itself. This is the note on what the check's own fairness does to them.
+fn capped_classes(given: FairnessOverride) -> Option<Caveat> {
+    let (_, level) = given.levels().find(|(class, _)| *class == FairClass::Choices)?;
+    let text = match level {
+        system::Level::Strong => {
+            "no class has more than `.fair` gives it, so `--fairness strong` has no effect".to_owned()
+        }
+        _ => format!("no class has more than `{}` in this check, or more than `.fair` gives it", level.word()),
+    };
+    Some(Caveat::new(Kind::DeclaredFairness, text))
 }
 
 /// The note that a design has one level for all actions.

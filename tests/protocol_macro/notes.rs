@@ -165,3 +165,39 @@ fn breaking_an_unknown_property_is_an_error_but_a_spec_keeps_passing() {
     assert_has(&printed, sentence);
     assert_has(&printed, "1 as expected");
 }
+
+mod late_lease {
+    quorate::protocol! {
+        pub protocol LateLease;
+        params { steps = 3 in 1..=250, has_lease = true }
+        enum Msg {}
+        enum Timer { Step, Lease }
+        role node: [Node; 2] { steps: usize }
+        always bounded(node, params) { node.iter().all(|it| it.steps <= params.steps) }
+    }
+
+    impl Role for Node {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.set_timer(Timer::Step);
+        }
+
+        fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {
+            if self.steps < cx.params.steps {
+                self.steps += 1;
+                cx.set_timer(Timer::Step);
+            } else if timer == Timer::Step && cx.params.has_lease {
+                cx.set_timer_ms(Timer::Lease, 1_000..=1_000);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_timer_with_a_range_counts_however_late_it_is_set() {
+    let has_note = |param: &str| {
+        let printed = run(entry::<late_lease::LateLease>(), &format!("check late-lease --timing timed -p {param}"));
+        assert_has(&printed, "result: 1 property holds");
+        printed.contains("have no range")
+    };
+    assert_eq!(["has_lease=false", "steps=3", "steps=40"].map(has_note), [true, false, false]);
+}

@@ -4,7 +4,7 @@ use quorate_core::auto::Searches;
 use quorate_core::cluster::Entry;
 use quorate_core::engine::{Method, Silent, Statistics, StopReason};
 use quorate_core::system::{Explain, Snapshot, StepKind, Successors};
-use quorate_core::traversal::{Order, Traversal};
+use quorate_core::traversal::{Ended, Order, Traversal};
 
 use crate::run::result::{CheckOutcome, CheckResult};
 use crate::run::trial::{Meter, Purpose, RunLimits, Trial};
@@ -12,7 +12,7 @@ use crate::spec::{CheckRequest, Expected};
 
 /// Describes what limits the verdicts of a check, one sentence each.
 ///
-/// Only states near the start are sampled, so timers and saves that first occur later are missed.
+/// A timer with a range or a torn save may first occur in any state. So only a small model is said to have none.
 pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<String> {
     let mut found = Vec::new();
     if !check.reductions.is_none()
@@ -34,7 +34,7 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
     let is_timed = environment.timing().is_some();
     let tears = environment.torn_saves.total.allows_any();
     if (is_timed || tears)
-        && let Some(seen) = Seen::near_start(check, entry)
+        && let Some(seen) = Seen::in_all_states(check, entry)
     {
         if is_timed && seen.sets_timers && !seen.has_ranges {
             found.push(
@@ -73,7 +73,7 @@ pub(in crate::run) fn undecidable(check: &CheckRequest, entry: &dyn Entry, named
     Some(CheckResult::searched(check.clone(), outcome))
 }
 
-/// The features used in states near the start.
+/// The features that the states of a model use.
 #[derive(Debug, Default)]
 struct Seen {
     sets_timers: bool,
@@ -83,18 +83,19 @@ struct Seen {
 }
 
 impl Seen {
-    fn near_start(check: &CheckRequest, entry: &dyn Entry) -> Option<Self> {
+    /// `None` if the model has too many states.
+    fn in_all_states(check: &CheckRequest, entry: &dyn Entry) -> Option<Self> {
         let run = RunLimits { threads: 1, memory_bytes: None, deadline: None, progress: &Silent };
         let trial = Trial::new(Purpose::Features, check, entry, run).unreduced();
         let system = trial.system().ok()?;
-        trial.run(|meter, _| Self::of(&*system, Purpose::Features.states(entry), meter)).ok()
+        trial.run(|meter, _| Self::of(&*system, Purpose::Features.states(entry), meter)).ok()?
     }
 
-    fn of(system: &dyn Explain, states_max: u64, meter: &Meter<'_>) -> Self {
+    fn of(system: &dyn Explain, states_max: u64, meter: &Meter<'_>) -> Option<Self> {
         let mut seen = Self::default();
         let mut successors = Successors::default();
         let mut visits = 0..states_max;
-        Traversal::new(system.initial(), Order::BreadthFirst).search(
+        let ended = Traversal::new(system.initial(), Order::BreadthFirst).search(
             |_| visits.next().is_some() && meter.allows_step(system),
             |state, graph| {
                 seen.look(&system.snapshot(state));
@@ -106,7 +107,7 @@ impl Seen {
                 None::<()>
             },
         );
-        seen
+        (ended == Ended::Exhausted).then_some(seen)
     }
 
     fn look(&mut self, snapshot: &Snapshot) {

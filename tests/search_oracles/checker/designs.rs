@@ -355,6 +355,10 @@ fn a_flaw_of_the_fairness_is_an_error_and_no_proof() {
 
     let (_, text) = printed(&with(|counter| Fair::strong(*counter)), "check model --fairness weak");
     assert_has(&text, "no class has more than `weak` in this check");
+
+    let weak = with(|counter| Fair::weak(*counter));
+    assert_has(&printed(&weak, "check model --fairness strong").1, "`--fairness strong` has no effect");
+    assert!(!printed(&weak, "check model").1.contains("no class has more"));
 }
 
 #[test]
