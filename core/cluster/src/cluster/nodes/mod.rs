@@ -27,9 +27,11 @@
 //! | `patterns` | what the handlers have done that a withheld step could change |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
+//! | `activity` | whether a node has done anything |
 //! | `declared`, `queries` | renaming, and the protocol's other declarations |
 //! | `journal`, `checksums`, `saved` | the record of all calls, and checkpoints |
 
+mod activity;
 mod calls;
 mod channels;
 mod checksums;
