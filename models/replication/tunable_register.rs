@@ -127,6 +127,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// A real coordinator fails a request that gets too few answers. The model has no such timeout.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default("a read does not store what it returns", Some("-p read_repair=true"))
         }

@@ -19,6 +19,7 @@ mod first_counter;
 mod given;
 mod histories;
 mod kafka;
+mod naive;
 mod names;
 mod notes;
 mod outside;

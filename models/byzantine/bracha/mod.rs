@@ -170,6 +170,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The paper assumes that each message of a correct process arrives in the end.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         /// The last liar is the sender, if that lies.
         fn forgers(&self, _: Id, _: &State, lie: &Lie) -> Vec<Id> {
             self.liar.iter().copied().skip(self.params.liars.saturating_sub(lie.voices)).collect()

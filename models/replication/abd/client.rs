@@ -1,7 +1,5 @@
 //! A client: the two phases of an operation.
 
-use quorate::model::CallFact;
-
 use super::{Client, Cx, Deviation, Invoke, Msg, Phase, Role, Stored, Tag, Tagged};
 use crate::replication::register::{Operation, Value};
 
@@ -57,7 +55,7 @@ impl Client {
 
     /// Begins the operation. A single writer knows the highest tag: that of its own last write.
     fn invoke(&mut self, cx: &mut Cx) {
-        cx.record(CallFact::Invoked(cx.id(), self.operation(cx)));
+        cx.invoke(self.operation(cx));
         match self.operation(cx) {
             Operation::Write(value) if cx.params.writers == 1 || cx.has(Deviation::OwnCount) => {
                 self.store(Tagged { tag: own_tag(self.number, cx), value }, cx);
@@ -109,7 +107,7 @@ impl Client {
     }
 
     fn complete(&mut self, value: Value, cx: &mut Cx) {
-        cx.record(CallFact::Returned(cx.id(), value));
+        cx.complete(value);
         self.number += 1;
         self.wait(cx);
     }

@@ -2,8 +2,8 @@
 
 use proptest::prelude::*;
 use quorate_core::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,
-    NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
+    Breadth, Budget, Choosing, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, InFlightAtCrash, Losses,
+    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
 };
 
 /// Every kind of network.
@@ -59,7 +59,10 @@ fn faults(role: &str) -> Vec<Environment> {
 
     // The reference has no second search, so the first must have the crashes before late saves.
     for environment in faults.iter_mut().filter(|it| it.crashes.total.allows_any()) {
-        environment.interpretation.interrupts_late_saves = environment.crashes.within_steps == WithinSteps::LateSaves;
+        if environment.crashes.within_steps == WithinSteps::Unstated {
+            environment.crashes.within_steps = WithinSteps::LateSaves;
+            environment.interpretation.breadth = Breadth::LateEffects;
+        }
     }
     faults
 }
@@ -176,7 +179,7 @@ fn any_with_common_faults() -> impl Strategy<Value = Environment> {
     use WithinSteps::{LateSaves, Messages, Never, Saves};
     let with_points = |(mut any, within_steps): (Environment, WithinSteps)| {
         any.crashes.within_steps = within_steps;
-        any.interpretation.interrupts_late_saves = within_steps == LateSaves;
+        any.interpretation.breadth = if within_steps == LateSaves { Breadth::LateEffects } else { Breadth::First };
         any
     };
     (any_with_atomic_steps(), prop::sample::select(&[Never, LateSaves, Saves, Messages][..]))

@@ -14,6 +14,7 @@ use quorate_system::system::{
     Shortcuts, Snapshot, StarSystem, SymmetryVerifier, TimerClaims, TimerFairness, Verifiers, Word, WorkMeter,
 };
 
+use super::activity::Activity;
 use super::any::AnyCluster;
 use super::declarations::former_action;
 use super::star::Star;
@@ -169,7 +170,9 @@ impl SearchLog for AnyCluster {
 
         // A model in another process names the lines that never ran, which says more.
         if !graphs.behaviour().is_dynamic() {
-            unused.extend(graphs.idle_roles().into_iter().map(|role| Oversight::IdleRole { role: role.to_owned() }));
+            unused.extend(
+                Activity(graphs).idle_roles().into_iter().map(|role| Oversight::IdleRole { role: role.to_owned() }),
+            );
         }
         unused
     }

@@ -263,6 +263,7 @@
 //! | `unlinked`, `star` | the cluster without its network; as a centre and leaves |
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
+//! | `activity`, `withheld` | whether a node has done anything; which properties could notice the steps that a system lacks |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
 //! | `pruning` | `Pruner`: states without the calls that no node awaits |
 //! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
@@ -271,6 +272,7 @@
 //! | `nodes` | `NodeGraphs`: node states, messages, effects, histories and the journal. It runs the handlers |
 //! | `rules` | `Rules`: the environment, decoded once |
 
+mod activity;
 mod actors;
 mod any;
 mod blocked;

@@ -37,6 +37,7 @@ use super::checkpoint::{follows_rules_of, restore, save};
 use super::explain::{action, action_of_step, snapshot};
 use super::judge::vacuity;
 use super::missed::Missed;
+use super::nodes::Starts;
 use super::pruning::Calls;
 use super::rules::Merged;
 use super::verify::{audit, confirm_reductions};
@@ -401,7 +402,7 @@ impl Instantiated for AnyCluster {
     }
 
     fn interrupted_start_count(&self) -> Option<u32> {
-        self.steps.graphs().all_crashed_starts().map(|all| all.len() as u32 - 1)
+        Starts(self.steps.graphs()).crash_sets().map(|all| all.len() as u32 - 1)
     }
 
     fn widest_environment(&self) -> Option<Environment> {

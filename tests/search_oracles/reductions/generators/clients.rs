@@ -7,9 +7,9 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate_core::model::{
-    Assumption, Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash,
-    NetworkKind, NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions,
-    Rename, Renaming, Roster, Step, Symmetry, Time, Timing, WithinSteps,
+    Assumption, Awaited, Breadth, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts,
+    InFlightAtCrash, NetworkKind, NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo,
+    Reductions, Rename, Renaming, Roster, Step, Symmetry, Time, Timing, WithinSteps,
 };
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out};
@@ -120,6 +120,9 @@ impl Clients {
             environment.crashes.at_once = Budget::Unlimited;
         }
         environment.timeouts.total = timeouts;
+        if dice.percent(25) {
+            environment.interpretation.breadth = Breadth::All;
+        }
         environment
     }
 

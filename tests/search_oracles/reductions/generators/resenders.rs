@@ -6,8 +6,8 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate_core::model::{
-    Assumption, Budget, Condition, Deviations, Environment, Facts, InFlightAcrossSides, InFlightAtCrash, NetworkKind,
-    NoDeviation, NoOpDelivery, Node, Property, Protocol, ProtocolInfo, Roster, Step, WithinSteps,
+    Assumption, Breadth, Budget, Condition, Deviations, Environment, Facts, InFlightAcrossSides, InFlightAtCrash,
+    NetworkKind, NoDeviation, NoOpDelivery, Node, Property, Protocol, ProtocolInfo, Roster, Step, WithinSteps,
 };
 use quorate_core::system::{FairClass, Fairness, Level};
 use stateright::actor::{Actor, Id, Out};
@@ -96,6 +96,10 @@ impl Resenders {
         environment.crashes.in_flight = dice.pick(&[InFlightAtCrash::Kept, InFlightAtCrash::Lost]);
         environment.lost_saves.total = budget(dice, 15);
         environment.crashes.within_steps = if dice.percent(25) { WithinSteps::Messages } else { WithinSteps::Never };
+        if dice.percent(20) {
+            environment.crashes.in_flight = InFlightAtCrash::Either;
+            environment.interpretation.breadth = Breadth::All;
+        }
         environment
     }
 

@@ -17,6 +17,7 @@ use quorate_system::system::{PropertyKind, StepKind, Successors, Vacuity, Word};
 use super::Judge;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
+use crate::cluster::activity::Activity;
 use crate::cluster::nodes::NodeState;
 use crate::model::Survey;
 
@@ -70,16 +71,17 @@ fn of_kind(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
 
 /// Whether the model takes no step, or only faults after which no node does anything new.
 fn stands_still(judge: &Judge, first_steps: &dyn Fn() -> Successors) -> bool {
-    let graphs = judge.graphs();
+    let activity = Activity(judge.graphs());
     let nodes = || 0..judge.rules().node_count();
 
     // The tables come first, because computing a step may add to them.
-    if !nodes().all(|node| graphs.has_one_running_state(node)) || !has_constant_history(judge, &judge.words.initial()) {
+    if !nodes().all(|node| activity.has_one_running_state(node)) || !has_constant_history(judge, &judge.words.initial())
+    {
         return false;
     }
 
     // A node that restarts from a disk runs code that its first start has not run.
-    let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && graphs.has_saved(node));
+    let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && activity.has_saved(node));
     !may_recover && first_steps().kinds().all(|kind| kind.is_fault() || kind == StepKind::Tick)
 }
 

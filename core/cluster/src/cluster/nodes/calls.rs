@@ -336,7 +336,7 @@ impl NodeGraphs {
     #[inline(always)]
     fn conclude(&self, call: &NodeCall, Act { mut after, commands }: Act) -> CallResult {
         self.note_renewals(call, &commands);
-        self.note_patterns(call, &commands, after);
+        self.patterns.note_call(self, call, &commands, after);
         let sent = self.apply_commands(call.node, &commands, &mut after);
         self.note_save(call, &mut after);
         let outcome = CallResult { after, sent, facts: None, at_crash: None };

@@ -15,12 +15,12 @@ use indexmap::IndexSet;
 use quorate_system::hash_maps::Code;
 use quorate_system::system::Word;
 
-use super::NodeGraphs;
 use super::calls::{CallResult, NodeCall};
 use super::event::NodeEvent;
 use super::graph::{Effect, Sent};
 use super::journal::Logged;
 use super::state::{Lists, NodeState, Pace, SetTimer, Timers};
+use super::{NodeGraphs, Starts};
 use crate::behaviour::{Command, Input, Mark};
 
 /// Without caching, running every handler twice would cost a fifth of the search, so only one state in this many is
@@ -35,7 +35,7 @@ impl NodeGraphs {
 
     /// The effect of a node's start.
     pub(crate) fn start(&self, node: usize) -> Cow<'_, Effect> {
-        self.effect(node, self.unstarted(node), self.start_event(node))
+        self.effect(node, self.unstarted(node), Starts(self).event(node))
     }
 
     /// A state in which a node looks as it does in this one, and takes no step.

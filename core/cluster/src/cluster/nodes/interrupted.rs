@@ -13,11 +13,11 @@
 use quorate_system::running;
 use quorate_system::system::StepKind;
 
-use super::NodeGraphs;
 use super::calls::{Act, CallResult, NodeCall};
 use super::event::{Crash, NodeEvent};
 use super::parts::{Part, Stages};
 use super::state::NodeState;
+use super::{NodeGraphs, Starts};
 use crate::behaviour::Command;
 use crate::cluster::rules::Points;
 use crate::model::WithinSteps;
@@ -45,7 +45,7 @@ impl NodeGraphs {
 
     /// The ways to crash within a step: after each part of it, each crash that is possible with the saves of that part.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
-        let rules = if call.event == NodeEvent::Start { self.crashes_in_start() } else { self.rules.crashes() };
+        let rules = if call.event == NodeEvent::Start { Starts(self).crash_rules() } else { self.rules.crashes() };
 
         // Unless the check asks for these crashes, a message that is kept back counts as sent and lost. So no observer can
         // tell it from a delayed one. On a connection, the notice of the crash loses it anyway.

@@ -27,11 +27,9 @@
 //! | `patterns` | what the handlers have done that a withheld step could change |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
-//! | `activity` | whether a node has done anything |
 //! | `declared`, `queries` | renaming, and the protocol's other declarations |
 //! | `journal`, `checksums`, `saved` | the record of all calls, and checkpoints |
 
-mod activity;
 mod calls;
 mod channels;
 mod checksums;
@@ -74,11 +72,13 @@ pub(crate) use self::graph::{Effect, Sent};
 use self::journal::Journal;
 pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
 pub(crate) use self::patterns::Pattern;
+use self::patterns::Patterns;
 pub(crate) use self::progress::is_progress;
 use self::queries::Queries;
 pub(crate) use self::queries::Query;
 pub(crate) use self::saved::{restore_lists, restore_pairs, save_lists, save_pairs};
 use self::starts::CrashedStart;
+pub(crate) use self::starts::Starts;
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
@@ -119,8 +119,7 @@ pub(crate) struct NodeGraphs {
     repeats: Repeats,
     /// Whether any handler has failed.
     failed: AtomicBool,
-    /// The bits of the patterns that calls have had.
-    patterns: AtomicU32,
+    patterns: Patterns,
     /// The sets of crashes within first starts, once they are known.
     crashed_starts: OnceLock<Option<Vec<Vec<CrashedStart>>>>,
     /// Whether a handler has ignored a message.
@@ -160,7 +159,7 @@ impl NodeGraphs {
             calls: AtomicU64::new(0),
             repeats: Repeats::default(),
             failed: AtomicBool::new(false),
-            patterns: AtomicU32::new(0),
+            patterns: Patterns::default(),
             crashed_starts: OnceLock::new(),
             has_ignored: AtomicBool::new(false),
             is_restored: AtomicBool::new(false),
@@ -194,6 +193,12 @@ impl NodeGraphs {
     /// Notes that this thread runs a condition or the history, so that a limit can end a check in which that hangs.
     pub(crate) fn enter(&self, code: running::Handler) -> running::Running {
         running::enter(self.running_key, 0, code).announced(code, || None)
+    }
+
+    /// Whether a call has had this pattern. A checkpoint repeats only some of the calls of a node whose steps are not
+    /// cached, and the others may have any.
+    pub(crate) fn has_seen(&self, pattern: Pattern) -> bool {
+        self.patterns.has(pattern) || (0..self.nodes.len()).any(|node| self.has_unrepeated_calls(node))
     }
 
     pub(crate) fn channels(&self) -> &Channels {

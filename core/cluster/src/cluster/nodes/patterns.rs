@@ -3,7 +3,7 @@
 //! A system may [withhold](crate::cluster::withheld) steps. Whether that matters depends on the code: a node that never
 //! sends after a save loses nothing in a crash between the two. So each call notes the *patterns* among its commands.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::NodeGraphs;
 use super::calls::NodeCall;
@@ -28,29 +28,30 @@ pub(crate) enum Pattern {
     Send = 32,
 }
 
-impl NodeGraphs {
-    /// Whether a call has had this pattern. A checkpoint repeats only some of the calls of a node whose steps are not cached,
-    /// and the others may have any.
-    pub(crate) fn has_seen(&self, pattern: Pattern) -> bool {
-        self.patterns.load(Ordering::Relaxed) & pattern as u32 != 0
-            || (0..self.nodes.len()).any(|node| self.has_unrepeated_calls(node))
+/// The patterns that calls have had so far.
+#[derive(Default)]
+pub(super) struct Patterns(AtomicU32);
+
+impl Patterns {
+    pub(super) fn has(&self, pattern: Pattern) -> bool {
+        self.0.load(Ordering::Relaxed) & pattern as u32 != 0
     }
 
     /// Notes the patterns of a call. `stored` has the storage before its commands.
     #[inline]
-    pub(super) fn note_patterns(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
-        let environment = self.rules.environment();
+    pub(super) fn note_call(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command], stored: NodeState) {
+        let environment = graphs.rules.environment();
         if environment.crashes.total.allows_any() || environment.orders_only_connections {
-            self.note_sends(call, commands);
-            self.note_late_effects(call, commands, stored);
+            self.note_sends(graphs, call, commands);
+            self.note_late_effects(graphs, call, commands, stored);
         }
     }
 
-    fn note_sends(&self, call: &NodeCall, commands: &[Command]) {
-        let crashing = &self.rules.targets().crashing;
+    fn note_sends(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command]) {
+        let crashing = &graphs.rules.targets().crashing;
         for command in commands {
             let Command::Send { to, .. } = *command else { continue };
-            if to >= self.nodes.len() || self.channels.are_connected(call.node, to) {
+            if to >= graphs.nodes.len() || graphs.channels.are_connected(call.node, to) {
                 continue;
             }
 
@@ -64,15 +65,15 @@ impl NodeGraphs {
         }
     }
 
-    fn note_late_effects(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
+    fn note_late_effects(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command], stored: NodeState) {
         // Most handlers have no write or fact after their first command, and that test is cheaper than the stages.
         let is_lasting = |command: &Command| matches!(command, Command::Save(_) | Command::Sync(_) | Command::Record);
-        let may_be_late = self.rules.targets().crashing[call.node] && commands.iter().skip(1).any(is_lasting);
+        let may_be_late = graphs.rules.targets().crashing[call.node] && commands.iter().skip(1).any(is_lasting);
         if !may_be_late || call.event == NodeEvent::Start {
             return;
         }
 
-        let stages = self.stages(call.node, commands, stored);
+        let stages = graphs.stages(call.node, commands, stored);
         if stages.has_late_save() {
             self.note(Pattern::LateSave);
         }
@@ -83,8 +84,8 @@ impl NodeGraphs {
 
     fn note(&self, pattern: Pattern) {
         // Reading first keeps the threads from writing to one cache line.
-        if self.patterns.load(Ordering::Relaxed) & pattern as u32 == 0 {
-            self.patterns.fetch_or(pattern as u32, Ordering::Relaxed);
+        if !self.has(pattern) {
+            self.0.fetch_or(pattern as u32, Ordering::Relaxed);
         }
     }
 }

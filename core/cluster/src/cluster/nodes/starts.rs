@@ -36,44 +36,48 @@ impl CrashedStart {
     }
 }
 
-impl NodeGraphs {
+/// The first starts of all nodes.
+#[derive(Clone, Copy)]
+pub(crate) struct Starts<'a>(pub(crate) &'a NodeGraphs);
+
+impl<'a> Starts<'a> {
     /// Where a crash gives another initial state. That is the same at every breadth.
-    pub(super) fn crashes_in_start(&self) -> CrashRules {
-        let real = self.rules.real_crashes();
+    pub(super) fn crash_rules(self) -> CrashRules {
+        let real = self.0.rules.real_crashes();
         let points = if real.points == Points::Messages { Points::LateSaves } else { real.points };
         CrashRules { points, ..real }
     }
 
     /// The event with which a node begins in this system.
-    pub(super) fn start_event(&self, node: usize) -> NodeEvent {
-        let crashed = self.crashed_starts().iter().find(|it| it.node == node);
-        crashed.map_or(NodeEvent::Start, |it| self.crash_at(node, NodeEvent::Start, it.place))
+    pub(super) fn event(self, node: usize) -> NodeEvent {
+        let crashed = self.crashes().iter().find(|it| it.node == node);
+        crashed.map_or(NodeEvent::Start, |it| self.0.crash_at(node, NodeEvent::Start, it.place))
     }
 
     /// The crashes that have happened before the initial state of this system.
-    pub(crate) fn crashed_starts(&self) -> &[CrashedStart] {
-        match self.rules.environment().interpretation.interrupted_starts {
+    pub(crate) fn crashes(self) -> &'a [CrashedStart] {
+        match self.0.rules.environment().interpretation.interrupted_starts {
             0 => &[],
-            number => self.all_crashed_starts().and_then(|all| all.get(number as usize)).map_or(&[], Vec::as_slice),
+            number => self.crash_sets().and_then(|all| all.get(number as usize)).map_or(&[], Vec::as_slice),
         }
     }
 
     /// Each set of such crashes that the budgets allow, beginning with the empty one. `None` if there are too many.
-    pub(crate) fn all_crashed_starts(&self) -> Option<&[Vec<CrashedStart>]> {
-        self.crashed_starts.get_or_init(|| self.list_crashed_starts()).as_deref()
+    pub(crate) fn crash_sets(self) -> Option<&'a [Vec<CrashedStart>]> {
+        self.0.crashed_starts.get_or_init(|| self.list_crash_sets()).as_deref()
     }
 
-    fn list_crashed_starts(&self) -> Option<Vec<Vec<CrashedStart>>> {
-        let layout = self.rules.layout();
+    fn list_crash_sets(self) -> Option<Vec<Vec<CrashedStart>>> {
+        let layout = self.0.rules.layout();
         let full_budgets: Vec<Word> =
             std::iter::repeat_n(0, layout.history() + 1).chain(layout.first_words()).collect();
         let is_interruptible =
-            |node: &usize| self.rules.targets().crashing[*node] && self.rules.real_crashes().points != Points::None;
+            |node: &usize| self.0.rules.targets().crashing[*node] && self.0.rules.real_crashes().points != Points::None;
 
         // After each node, `sets` has those of the nodes so far, each with the budgets that it leaves.
         let mut sets = vec![(Vec::new(), full_budgets)];
-        for node in (0..self.nodes.len()).filter(is_interruptible) {
-            let crashes = self.compute_crashes_within(node, self.unstarted(node), NodeEvent::Start);
+        for node in (0..self.0.nodes.len()).filter(is_interruptible) {
+            let crashes = self.0.compute_crashes_within(node, self.0.unstarted(node), NodeEvent::Start);
             let without_node = sets.clone();
 
             for (place, crash) in (0..).zip(crashes) {
@@ -93,12 +97,14 @@ impl NodeGraphs {
     }
 
     /// The messages that a node sends in its first start, each with what it has saved by then.
-    pub(crate) fn first_sends(&self, node: usize) -> &[(u32, Option<u32>)] {
-        self.nodes[node].first_sends.get_or_init(|| {
-            let call = self.call(node, &NodeState::down(None), NodeEvent::Start);
+    pub(crate) fn sends(self, node: usize) -> &'a [(u32, Option<u32>)] {
+        self.0.nodes[node].first_sends.get_or_init(|| {
+            let call = self.0.call(node, &NodeState::down(None), NodeEvent::Start);
             // A node whose start fails has sent nothing.
-            let Ok(Act { after, commands }) = self.guarded(node, || self.handle(&call)) else { return Box::default() };
-            self.stages(node, &commands, after).sends().map(|(message, stored)| (message, stored.storage)).collect()
+            let Ok(Act { after, commands }) = self.0.guarded(node, || self.0.handle(&call)) else {
+                return Box::default();
+            };
+            self.0.stages(node, &commands, after).sends().map(|(message, stored)| (message, stored.storage)).collect()
         })
     }
 }

@@ -15,54 +15,49 @@ use quorate_system::system::Word;
 
 use super::moves::Delivery;
 use super::{Move, Steps};
+use crate::cluster::nodes::Starts;
 use crate::cluster::rules::{Order, is_late, message_of};
 
-impl Steps {
-    /// The kind of free loss that the flight at `place` may have, if any. Whether it has, can depend on its sender.
-    pub(super) fn free_loss(&self, node: usize, word: Word, place: usize, is_head: bool) -> Option<Delivery> {
-        let graphs = self.graphs();
-        let crashes = self.rules().crashes();
-        let inbox = self.words().inbox(node, word);
-        let message = message_of(inbox[place]);
+/// The kind of free loss that the flight at `place` may have, if any. Whether it has, can depend on its sender.
+pub(super) fn free_loss(steps: &Steps, node: usize, word: Word, place: usize, is_head: bool) -> Option<Delivery> {
+    let graphs = steps.graphs();
+    let crashes = steps.rules().crashes();
+    let inbox = steps.words().inbox(node, word);
+    let message = message_of(inbox[place]);
 
-        if graphs.is_on_connection(node, message) {
-            return (is_head && is_late(inbox[place])).then_some(Delivery::Unheard);
-        }
-        if is_head && crashes.loses_unheard && self.words().state(node, word).is_down() {
-            return Some(Delivery::Unheard);
-        }
-
-        let channel = graphs.channel(node, message);
-        let is_last = match channel.order {
-            Order::Any => is_head,
-            Order::Kept => inbox[place + 1..].iter().all(|it| graphs.sender(node, message_of(*it)) != channel.sender),
-        };
-        let may_be_unsent = crashes.loses_first_sends
-            && self.rules().targets().crashing[channel.sender]
-            && graphs
-                .first_sends(channel.sender)
-                .iter()
-                .any(|(sent, _)| *sent == graphs.message(node, message).message);
-        (is_last && may_be_unsent).then_some(Delivery::Unsent)
+    if graphs.is_on_connection(node, message) {
+        return (is_head && is_late(inbox[place])).then_some(Delivery::Unheard);
+    }
+    if is_head && crashes.loses_unheard && steps.words().state(node, word).is_down() {
+        return Some(Delivery::Unheard);
     }
 
-    /// Whether the sender of its message allows a free loss in this state.
-    #[cold]
-    pub(super) fn allows_free_loss(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
-        let graphs = self.graphs();
-        let message = self.words().message_at(node, state[node], step.number as usize);
-        let sent = graphs.message(node, message);
-        let sender = self.words().state(sent.from as usize, state[sent.from as usize]);
+    let channel = graphs.channel(node, message);
+    let is_last = match channel.order {
+        Order::Any => is_head,
+        Order::Kept => inbox[place + 1..].iter().all(|it| graphs.sender(node, message_of(*it)) != channel.sender),
+    };
+    let may_be_unsent = crashes.loses_first_sends
+        && steps.rules().targets().crashing[channel.sender]
+        && Starts(graphs).sends(channel.sender).iter().any(|(sent, _)| *sent == graphs.message(node, message).message);
+    (is_last && may_be_unsent).then_some(Delivery::Unsent)
+}
 
-        if step.delivery == Delivery::Unsent {
-            return sender.is_down()
-                && graphs.first_sends(sent.from as usize).contains(&(sent.message, sender.storage));
-        }
+/// Whether the sender of its message allows a free loss in this state.
+#[cold]
+pub(super) fn allows_free_loss(steps: &Steps, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
+    let graphs = steps.graphs();
+    let message = steps.words().message_at(node, state[node], step.number as usize);
+    let sent = graphs.message(node, message);
+    let sender = steps.words().state(sent.from as usize, state[sent.from as usize]);
 
-        // One flight stands for all copies that its sender will retransmit, and a crash loses only some of those. A sender that
-        // is not going does not show whether it will.
-        let may_retransmit =
-            graphs.behaviour().outline().premises.has_retransmission && self.rules().inbox().keeps_delivered;
-        !may_retransmit || sender.is_going() && !self.is_retransmitted(state, node, message)
+    if step.delivery == Delivery::Unsent {
+        return sender.is_down() && Starts(graphs).sends(sent.from as usize).contains(&(sent.message, sender.storage));
     }
+
+    // One flight stands for all copies that its sender will retransmit, and a crash loses only some of those. A sender that
+    // is not going does not show whether it will.
+    let may_retransmit =
+        graphs.behaviour().outline().premises.has_retransmission && steps.rules().inbox().keeps_delivered;
+    !may_retransmit || sender.is_going() && !steps.is_retransmitted(state, node, message)
 }

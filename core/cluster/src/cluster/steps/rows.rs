@@ -23,6 +23,7 @@ use smallvec::SmallVec;
 
 use super::Steps;
 use super::connections::Connections;
+use super::free_losses::free_loss;
 use super::moves::{Delivery, Moves, corruption};
 use crate::behaviour::{Input, Kind, Mark};
 use crate::cluster::nodes::{Effect, NodeEvent, NodeState, Pace};
@@ -182,7 +183,7 @@ impl Steps {
         let inbox = self.words().inbox(node, word);
         let heads: SmallVec<usize, 16> =
             self.rules().inbox().heads(inbox, |message| self.graphs().channel(node, message)).collect();
-        let loss_at = |place: usize| self.free_loss(node, word, place, heads.contains(&place));
+        let loss_at = |place: usize| free_loss(self, node, word, place, heads.contains(&place));
 
         for place in self.in_order(node, inbox, (0..inbox.len()).filter(|place| loss_at(*place).is_some()).collect()) {
             let drop = Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place));
@@ -205,7 +206,7 @@ impl Steps {
             let message = message_of(inbox[*place]);
             let is_after_closing = graphs.is_notice(node, message) || graphs.is_stranded(node, message);
             let is_free =
-                self.rules().has_all_steps() && self.free_loss(node, word, *place, true) == Some(Delivery::Unheard);
+                self.rules().has_all_steps() && free_loss(self, node, word, *place, true) == Some(Delivery::Unheard);
             !is_after_closing && !is_free && (is_unlimited || !graphs.is_excess(node, message))
         });
 

@@ -21,6 +21,7 @@ use quorate_system::system::{StepKind, Successors, Word};
 use smallvec::SmallVec;
 
 use super::connections::Connections;
+use super::free_losses::allows_free_loss;
 use super::global::{GlobalStep, edit_nodes};
 use super::losses::{is_excluded_loss, step_loses_message};
 use super::moves::{Delivery, Head, Move, Moves, read_moves, take_first};
@@ -128,7 +129,7 @@ impl Steps {
         }
         // The fault that causes such a loss has closed the connections, and freed the timers.
         if matches!(step.delivery, Delivery::Unheard | Delivery::Unsent) {
-            return self.allows_free_loss(node, step, state) && self.apply_paid(node, step, split, state, out);
+            return allows_free_loss(self, node, step, state) && self.apply_paid(node, step, split, state, out);
         }
         if step.begun().0 == StepKind::EarlyTimeout {
             return self.apply_timeout(node, step, split, state, out);

@@ -34,7 +34,9 @@ use quorate_system::system::{RestoreError, Word};
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 pub(crate) use self::sessions::{after_swallowed_request, is_silent_session, with_sessions_in_time};
-use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
+use super::nodes::{
+    NodeGraphs, NodeState, Reader, Starts, is_progress, restore_lists, restore_pairs, save_lists, save_pairs,
+};
 use super::rules::{Inbox, Rules, message_of, most_copies, with_message};
 use crate::behaviour::{Pending, WorldView};
 use crate::model::InFlightAtCrash;
@@ -169,7 +171,7 @@ impl Words {
             }
         }
 
-        for start in graphs.crashed_starts() {
+        for start in Starts(graphs).crashes() {
             let before = state.clone();
             layout.spend(start.cost(), &before, |position, word| state[position] = word);
             self.close_after_start(start.node, &mut state);

@@ -6,47 +6,51 @@
 
 use std::collections::BTreeSet;
 
-use super::NodeGraphs;
-use super::state::{Lists, NodeState};
+use super::nodes::{NodeGraphs, NodeState};
 
-impl NodeGraphs {
+/// What the nodes have done so far.
+pub(super) struct Activity<'a>(pub(super) &'a NodeGraphs);
+
+impl Activity<'_> {
     /// The roles all of whose nodes are idle.
-    pub(crate) fn idle_roles(&self) -> BTreeSet<&'static str> {
-        let members = &self.behaviour.outline().members;
+    pub(super) fn idle_roles(&self) -> BTreeSet<&'static str> {
+        let members = &self.0.behaviour().outline().members;
         let mut roles = BTreeSet::from_iter(members.iter().map(|member| member.role));
         roles.retain(|role| (0..members.len()).all(|node| members[node].role != *role || self.is_idle(node)));
         roles
     }
 
     /// Whether a node has always had the same state, timers and choices while it was up.
-    pub(crate) fn has_one_running_state(&self, node: usize) -> bool {
+    pub(super) fn has_one_running_state(&self, node: usize) -> bool {
         let running = self.states_of(node).filter(|state| state.is_up());
         let mut values = running.map(|state| (state.life, state.timers, state.choices));
         let first = values.next();
         values.all(|value| Some(value) == first)
     }
 
-    pub(crate) fn has_saved(&self, node: usize) -> bool {
+    pub(super) fn has_saved(&self, node: usize) -> bool {
         self.states_of(node).any(|state| state.storage.is_some())
     }
 
     fn is_idle(&self, node: usize) -> bool {
-        let has_own_events = |state: &NodeState| state.timers != Lists::EMPTY || state.choices != Lists::EMPTY;
+        let lists = self.0.lists();
+        let has_own_events =
+            |state: &NodeState| !lists.timers(state).is_empty() || lists.options(state).next().is_some();
 
         self.senders_to(node).next().is_none()
             && self.has_one_running_state(node)
             && !self.states_of(node).any(has_own_events)
             && !self.has_saved(node)
-            && (0..self.nodes.len()).all(|receiver| self.senders_to(receiver).all(|sender| sender != node))
+            && (0..self.0.rules().node_count()).all(|receiver| self.senders_to(receiver).all(|sender| sender != node))
     }
 
     fn states_of(&self, node: usize) -> impl Iterator<Item = &NodeState> {
-        (0..self.state_count(node) as u32).map(move |state| self.state(node, state))
+        (0..self.0.state_count(node) as u32).map(move |state| self.0.state(node, state))
     }
 
     /// The sender of each message to a node. Notices of closed connections have numbers even if none is sent.
     fn senders_to(&self, node: usize) -> impl Iterator<Item = usize> {
-        let sent = (0..self.message_count(node) as u32).filter(move |message| !self.is_notice(node, *message));
-        sent.map(move |message| self.sender(node, message))
+        let sent = (0..self.0.message_count(node) as u32).filter(move |message| !self.0.is_notice(node, *message));
+        sent.map(move |message| self.0.sender(node, message))
     }
 }
