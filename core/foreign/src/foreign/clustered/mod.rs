@@ -12,6 +12,7 @@ use quorate_cluster::cluster::{
     parameter_values, real_form,
 };
 use quorate_cluster::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
+use quorate_system::hash_maps::watch;
 use quorate_system::running::caught;
 use quorate_system::system::{Explain, ObservableCard, PropertyCard};
 use serde_json::json;
@@ -26,7 +27,7 @@ pub struct ActorEntry {
     parameters: Vec<Parameter>,
     build: Box<Build>,
     overflow_probe: Option<fn() -> u8>,
-    /// By the values of the parameters.
+    /// By the values of the parameters. A model with a hash map is not kept, so that each system has new seeds.
     built: Mutex<BTreeMap<Vec<ParamValue>, Result<ClusteredModel, BuildError>>>,
 }
 
@@ -42,11 +43,31 @@ impl ActorEntry {
     }
 
     fn with_values(&self, values: Vec<ParamValue>) -> Result<ClusteredModel, BuildError> {
-        let build = |values: &Vec<ParamValue>| {
-            caught(|| (self.build)(values))
-                .map_err(|panic| BuildError::Panicked { activity: "building the model", panic })?
-        };
-        self.built.lock().entry(values).or_insert_with_key(build).clone()
+        let mut built = self.built.lock();
+        if let Some(model) = built.get(&values) {
+            return model.clone();
+        }
+
+        let (model, has_maps) = watch(|| caught(|| (self.build)(&values)));
+        let model = model.unwrap_or_else(|panic| Err(BuildError::Panicked { activity: "building the model", panic }));
+        if has_maps {
+            return model.map(|model| ClusteredModel { has_maps, ..model });
+        }
+        built.entry(values).or_insert(model).clone()
+    }
+
+    fn cluster(
+        &self,
+        properties: Option<&[String]>,
+        instance: &Instance,
+        reductions: Reductions,
+    ) -> Result<AnyCluster, BuildError> {
+        let model = self.model(instance)?;
+        let cluster = real_form(&model.erased, &instance.environment, properties, reductions)?;
+        if model.has_maps {
+            cluster.note_hash_map();
+        }
+        Ok(cluster)
     }
 
     fn model(&self, instance: &Instance) -> Result<ClusteredModel, BuildError> {
@@ -108,7 +129,7 @@ impl Entry for ActorEntry {
     }
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, BuildError> {
-        Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, None, reductions)?))
+        Ok(Box::new(self.cluster(None, instance, reductions)?))
     }
 
     fn build_for(
@@ -117,11 +138,11 @@ impl Entry for ActorEntry {
         instance: &Instance,
         with: Reductions,
     ) -> Result<Box<dyn Explain>, BuildError> {
-        Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, Some(names), with)?))
+        Ok(Box::new(self.cluster(Some(names), instance, with)?))
     }
 
     fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, BuildError> {
-        real_form(&self.model(instance)?.erased, &instance.environment, properties, Reductions::NONE)
+        self.cluster(properties, instance, Reductions::NONE)
     }
 
     fn internals(&self) -> EntryInternals<'_> {

@@ -80,6 +80,8 @@ pub enum Boundary {
 pub struct ClusteredModel {
     pub(super) erased: Arc<ErasedModel>,
     pub(super) environment: Environment,
+    /// Whether building the model is known to have created a hash map, which its actors may keep.
+    pub(super) has_maps: bool,
 }
 
 impl ClusteredModel {
@@ -106,7 +108,7 @@ impl ClusteredModel {
         };
         match erased.initial_messages.iter().flat_map(|(link, _)| link).find(|id| **id >= erased.members.len()) {
             Some(&id) => Err(BuildError::UnknownActor { id }),
-            None => Ok(Self { erased: Arc::new(erased), environment: environment(model) }),
+            None => Ok(Self { erased: Arc::new(erased), environment: environment(model), has_maps: false }),
         }
     }
 
