@@ -144,7 +144,7 @@ class IgnoredMessages(Case):
                 assert not watcher.suspects
         """)
         self.quorate("check model.py --assume patient", 1, "trusts is violated")
-        self.assertEqual(self.verdicts("check model.py --assume patient --no-op wait", 0)["trusts"], "holds")
+        self.assertEqual(self.verdicts("check model.py --assume patient --no-op wait", 3)["trusts"], "holds")
 
 
 if __name__ == "__main__":

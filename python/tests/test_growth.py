@@ -17,6 +17,10 @@ RESTARTS = """
         def start(self):
             self.starts += 1
             self.save()
+            self.set_timer(self.open)
+
+        def open(self):
+            pass
 
     shop = Shop.one()
 
@@ -57,6 +61,9 @@ MANY_PARAMETERS = """
         total = 0
 
         def start(self):
+            self.set_timer(self.add)
+
+        def add(self):
             self.total = sum(VALUES)
 
     adder = Adder.one()

@@ -105,6 +105,10 @@ class Pipelines(Case):
             class Box(Node):
                 number = 0
 
+                @action(times=1)
+                def clear(self):
+                    self.number = 0
+
             box = Box.one()
 
             @always
