@@ -7,6 +7,7 @@ from random import Random
 
 from effort import case_count, seeds
 from laws import defaults
+from laws.explorer import Explorer
 from support import Case
 
 
@@ -80,7 +81,7 @@ class Crashes(Case):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save(); self.first = 1 - self.second")
         self.assertNotIn("in the first", self.quorate("check model.py --property handlers-behave --max-depth 2", 3))
 
-    def test_a_late_save_in_the_first_start_proves_nothing(self):
+    def test_a_crash_comes_before_a_late_save_in_the_first_start(self):
         self.model("""
             class Issuer(Node):
                 has_issued = durable(False)
@@ -99,9 +100,17 @@ class Crashes(Case):
                 assert client.count <= 1
         """)
         for crashes in ["1,issuer", "1,issuer,within_steps=saves"]:
-            self.quorate(f"check model.py --crashes {crashes}", 3, "the start of issuer saves after a send")
+            self.quorate(f"check model.py --crashes {crashes}", 1, "issuer CRASHES before the end of its start")
         for crashes in ["1,client", "1,issuer,within_steps=never"]:
             self.quorate(f"check model.py --crashes {crashes}", 0)
+
+        self.quorate("check model.py --crashes 1,issuer --trace-dir traces", 1)
+        (trace,) = (self.folder / "traces").glob("*.json")
+        self.quorate(f"replay {trace} --load model.py", 0, "confirmed", "once")
+
+    def test_walks_have_that_crash(self):
+        self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")
+        self.quorate("simulate model.py --seed 1", 1, "before the end of this step")
 
     def test_its_trace_replays(self):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")
@@ -121,6 +130,59 @@ class Crashes(Case):
     def test_one_save_is_atomic(self):
         self.transfer("self.first, self.second = 0, 1; self.save()")
         self.quorate("check model.py --network fifo", 0)
+
+
+class LostMessages(Case):
+    def dual_write(self, head=""):
+        self.model(f"""
+            {head}
+            class Service(Node):
+                placed = durable(False)
+                def place(self):
+                    self.placed = True
+                    self.save()
+                    send(broker.publish())
+            class Broker(Node):
+                published = durable(False)
+                def publish(self):
+                    self.published = True
+                    self.save()
+            class Customer(Node):
+                def start(self):
+                    send(service.place())
+            service, broker, customer = Service.one(), Broker.one(), Customer.one()
+            @no_deadlock
+            def published():
+                return broker.published or not service.placed
+        """)
+
+    def test_a_check_can_state_each_half_of_reliable_links(self):
+        self.dual_write()
+        self.quorate("check model.py --crashes 1,service", 1, "before the end of this step")
+        self.quorate("check model.py --crashes 1,service,within_steps=late-saves", 0, "only before a late save")
+        self.quorate("check model.py --crashes 1,broker", 1, "LOST")
+        self.quorate("check model.py --crashes 1,broker,in_flight=kept", 0, "messages wait for crashed nodes")
+
+    def test_a_result_names_reliable_links_and_a_check_can_lift_them(self):
+        self.dual_write('network("unordered", reliable_links=True)')
+        self.quorate("check model.py --crashes 1", 0, "no crash loses a message")
+        for lifted in ["in_flight=either", "within_steps=messages"]:
+            self.quorate(f"check model.py --crashes 1,{lifted}", 1)
+
+    def test_walks_lose_them(self):
+        self.dual_write()
+        for role in ["service", "broker"]:
+            self.quorate(f"simulate model.py --crashes 1,{role} --seed 1", 1, "published is violated")
+
+    def test_the_explorer_offers_the_crash_between_the_save_and_the_send(self):
+        self.dual_write()
+        explorer = Explorer(self, "model.py --crashes 1,service")
+        start = explorer.start()
+        steps = explorer.get("options", code=start)["possible"]
+        (within,) = (it for it in steps if "before the end" in it["text"])
+
+        status = explorer.search(explorer.get("run", code=start, at=0, take=within["index"])["code"], 1)
+        self.assertEqual(status["headline"]["tone"], "bad", status)
 
 
 class IgnoredMessages(Case):

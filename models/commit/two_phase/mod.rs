@@ -31,8 +31,6 @@
 //!   `coordinator_votes`. By default, unvoted work survives a crash, as if it were redone. That allows more runs than
 //!   `lost_work`, where the participant aborts on restart (\[BHG\] 7.4, recovery).
 //! - Other transactions. They share only locks with this one, which a participant holds exactly while it is prepared.
-//! - A crash between a log write and the message that follows it. The log is forced first, so this equals a crash plus
-//!   a lost message. The coordinator's multicasts do have this gap, since each send is a step.
 //! - Lost or torn log records. The protocol assumes none. Only the write of the commit record can fail.
 //! - Unbounded retries. A bounded number suffices if it exceeds the losses, and checks with fewer show what fails.
 //!

@@ -8,6 +8,7 @@ use super::{Verdicts, verdicts_of};
 
 macro_rules! drawn {
     ($module:ident, $is_connected:literal, $($connection:tt)*) => {
+        #[allow(dead_code, reason = "only one of the two has a notice")]
         mod $module {
             use crate::naive::tables::{CLIENT, Effect, Input, Tables, code};
 

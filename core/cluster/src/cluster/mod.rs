@@ -15,8 +15,8 @@
 //! # Steps
 //!
 //! A handler runs atomically: its new state, saves, timers and sends take effect together, or not at all if the node
-//! crashes first. The exception is a [crash within a step](#crashes-within-a-step), where
-//! [`WithinSteps`](crate::model::WithinSteps) allows one.
+//! crashes first. The exception is a [crash within a step](#crashes-within-a-step). Such crashes, the losses that a crash
+//! causes and late requests are steps only from some [`Breadth`](crate::model::Breadth) on.
 //! **A transition that leaves the whole state unchanged is not a step.**
 //!
 //! | step | enabled when | effect |
@@ -80,8 +80,8 @@
 //! # Crashes
 //!
 //! A node that is down has no state, so properties see only its storage. (In stateright they still see its memory.)
-//! Depending on the environment, messages to it either wait for its restart, or are lost at the crash and while it is
-//! down. `crashes.total` limits crashes over the whole run, and `at_once` limits the nodes that are down at the same
+//! While it is down, each message to it can be dropped without a budget. The environment may instead say that they all
+//! wait, or are all lost. `crashes.total` limits crashes over the whole run, and `at_once` limits the nodes that are down at the same
 //! time. A node may crash more than once. Without restarts, a crash sends the protocol's `crash_notice`, if it has one, to
 //! all other nodes. That is an ordinary message.
 //!
@@ -102,16 +102,16 @@
 //!
 //! # Crashes within a step
 //!
-//! Saves and messages take effect in the order the handler issued them. A crash keeps everything before one of the
-//! saves. With [`Messages`](crate::model::WithinSteps::Messages), it can also keep any subset of the messages sent
-//! after a save, in order for each receiver. The message, timer or choice that began the step is consumed. The observer
-//! sees the partial step and then a crash. The node's state is unchanged until its last save is done.
+//! Saves, messages and facts take effect in the order the handler issued them. A crash keeps everything before one of the
+//! saves or facts, or any subset of the messages sent after a save, in order for each receiver.
+//! [`WithinSteps`](crate::model::WithinSteps) can allow fewer. The message, timer or choice that began the step is consumed.
+//! The observer sees the partial step and then a crash. The node's state is unchanged until its last save is done.
 //!
-//! A crash before the first effect only takes the message with it, and the observer sees only the crash. Like a no-op
-//! delivery, this is a step only where such a message is consumed.
+//! If the environment states `Saves` or `Messages`, a crash before the first effect takes the message with it, and the
+//! observer sees only the crash. Like a no-op delivery, this is a step only where such a message is consumed.
 //!
-//! With [`LateSaves`](crate::model::WithinSteps::LateSaves), a crash comes only before a save that follows a send or a
-//! save, and before a sync that follows a send.
+//! A crash within a first start gives another initial state if it prevents a save or a fact. If it only prevents a send,
+//! that message can be dropped without a budget while its sender is down.
 //!
 //! # Pauses
 //!
@@ -136,10 +136,13 @@
 //! Two nodes have a connection if [`Protocol::closed`](crate::model::Protocol::closed) gives them a *notice*. The
 //! network must not be duplicating. A connection is open from the start, and each notice starts the next one.
 //!
-//! - A crash loses the messages on the node's connections to it. Each peer gets a notice, after the messages that the
+//! - A crash loses the messages on the node's connections to it. Each peer gets a notice, behind the messages that the
 //!   node has sent. A peer that is down loses these messages instead.
-//! - A drop *resets* the connection of its message, and a partition those of which it cuts a direction: all messages in
-//!   both directions are lost, and each end that is up gets a notice.
+//! - A drop *resets* the connection of its message, and a partition those of which it cuts a direction: the answers
+//!   are lost, and each end that is up gets a notice.
+//! - A notice can overtake the messages before it. Those of a [server](crate::model::Protocol::serves) are then lost. A
+//!   request is *late* instead, if it does the same before and after the notice. It then has no order, passes a partition,
+//!   can be dropped without a budget, and its answer is discarded.
 //! - A notice is delivered like a message, but passes a partition and is never dropped. Two in a row are one. A message
 //!   that equals the notice is one. Across a partition it is overdue only in a [session](#sessions).
 //! - What a node sends to a peer is discarded while a notice from that peer is on its way to the node. Otherwise it
@@ -147,8 +150,8 @@
 //! - Messages on a connection are never corrupted, and a no-op delivery consumes them. They are duplicated only if a dynamic
 //!   protocol declares that.
 //! - On an unordered network, and between two nodes with a [pool](crate::model::Protocol::has_pool), messages overtake
-//!   each other. None overtakes a notice, or is overtaken by one.
-//! - A dynamic protocol may declare one end a *server*. Its notice can overtake its messages, which are then lost. A
+//!   each other. None overtakes a notice.
+//! - A dynamic protocol may declare that a server *refuses* requests. A
 //!   client that sends to it while it is down gets another notice. If that arrives first, what the client has sent is
 //!   lost; if the server restarts first, the notice is.
 //! - It may also declare that a reset or a crash of the client *strands* the requests in flight. The protocol replaces
