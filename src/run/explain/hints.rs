@@ -6,7 +6,7 @@ use quorate_core::model::{Caution, Environment, Hints};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
 use quorate_core::system::{FairClass, Level, Oversight, PropertyCard, ShowsIn};
 
-use crate::program;
+use crate::program::{self, CodeOrigin};
 use crate::project::{CrashRoles, ModelOptions};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
 use crate::spec::CheckRequest;
@@ -202,6 +202,10 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
 
     if hints.has_outside_receivers() {
         outcome.caveats.retain(|it| !matches!(it.subject, Subject::Oversight(Oversight::UnknownReceiver { .. })));
+    }
+    // In the library that is no mistake: a commander that is a traitor, for example, leaves its lies to the others.
+    if program::origin(entry) == Some(CodeOrigin::Library) {
+        outcome.caveats.retain(|it| !matches!(it.subject, Subject::Oversight(Oversight::IdleRole { .. })));
     }
     for property_ix in 0..outcome.properties.len() {
         note_if_off(check, outcome, property_ix, &hints, named);

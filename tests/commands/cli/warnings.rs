@@ -46,6 +46,10 @@ fn sentences(report: &str) -> Vec<String> {
 
 const NO_CALL: &str = "linearizable is not tested: no recorded call returns";
 const NO_TRIGGER: &str = "second-answered is not tested: its trigger never holds while something is pending";
+const IDLE_ROLES: [&str; 2] = [
+    "the role `client` never acts: it gets no message, and starts nothing",
+    "the role `server` never acts: it gets no message, and starts nothing",
+];
 const NEVER_ACTED: &str = "double never acted: the run without it is the same";
 const UNUSED: &str = "assumption five-entries removed nothing: the run without it is the same";
 /// A check with each kind of warning.
@@ -69,13 +73,13 @@ fn each_kind_of_property_with_nothing_to_judge_is_not_tested() {
         "finishes is not tested: its goal holds at the start",
         "no-rest is not tested: nothing is ever pending",
     ];
-    assert_eq!(warnings("{ entries = 0, bystanders = 1 }"), nothing);
+    assert_eq!(warnings("{ entries = 0, bystanders = 1 }"), [&nothing[..], &IDLE_ROLES].concat());
 }
 
 #[test]
 fn an_unchanged_history_is_tested_if_a_deviation_breaks_the_property_in_that_instance() {
     let project = Project::diary("warnings-mistakes-only", "");
-    assert_eq!(project.warnings("diary -p entries=0 --property few-saves"), [""; 0]);
+    assert_eq!(project.warnings("diary -p entries=0 --property few-saves"), IDLE_ROLES);
     assert_eq!(project.check("diary -p entries=0 -p bystanders=1 --property few-saves").exit, Exit::Undecided);
 }
 

@@ -23,5 +23,5 @@ impl Role for Server {}
 #[test]
 fn a_condition_and_other_code_call_the_function_of_the_user() {
     assert_eq!(pairs(&[1, 2, 3]), 9);
-    assert_has(&run(entry::<Still>(), "check still"), "1 property holds");
+    assert_has(&run(entry::<Still>(), "check still"), "counted always not tested");
 }

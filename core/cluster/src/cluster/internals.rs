@@ -16,6 +16,7 @@ use quorate_system::system::{
 
 use super::any::AnyCluster;
 use super::declarations::former_action;
+use super::nodes::activity::idle_roles;
 use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
@@ -169,7 +170,7 @@ impl SearchLog for AnyCluster {
 
         // A model in another process names the lines that never ran, which says more.
         if !graphs.behaviour().is_dynamic() {
-            unused.extend(graphs.idle_roles().into_iter().map(|role| Oversight::IdleRole { role: role.to_owned() }));
+            unused.extend(idle_roles(graphs).into_iter().map(|role| Oversight::IdleRole { role: role.to_owned() }));
         }
         unused
     }

@@ -18,6 +18,7 @@ use super::Judge;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
 use crate::cluster::nodes::NodeState;
+use crate::cluster::nodes::activity::{has_one_running_state, has_saved};
 use crate::model::Survey;
 
 /// A condition about linearizability shows that within so many histories.
@@ -74,12 +75,13 @@ fn stands_still(judge: &Judge, first_steps: &dyn Fn() -> Successors) -> bool {
     let nodes = || 0..judge.rules().node_count();
 
     // The tables come first, because computing a step may add to them.
-    if !nodes().all(|node| graphs.has_one_running_state(node)) || !has_constant_history(judge, &judge.words.initial()) {
+    if !nodes().all(|node| has_one_running_state(graphs, node)) || !has_constant_history(judge, &judge.words.initial())
+    {
         return false;
     }
 
     // A node that restarts from a disk runs code that its first start has not run.
-    let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && graphs.has_saved(node));
+    let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && has_saved(graphs, node));
     !may_recover && first_steps().kinds().all(|kind| kind.is_fault() || kind == StepKind::Tick)
 }
 

@@ -9,44 +9,42 @@ use std::collections::BTreeSet;
 use super::NodeGraphs;
 use super::state::{Lists, NodeState};
 
-impl NodeGraphs {
-    /// The roles all of whose nodes are idle.
-    pub(crate) fn idle_roles(&self) -> BTreeSet<&'static str> {
-        let members = &self.behaviour.outline().members;
-        let mut roles = BTreeSet::from_iter(members.iter().map(|member| member.role));
-        roles.retain(|role| (0..members.len()).all(|node| members[node].role != *role || self.is_idle(node)));
-        roles
-    }
+/// The roles all of whose nodes are idle.
+pub(crate) fn idle_roles(graphs: &NodeGraphs) -> BTreeSet<&'static str> {
+    let members = &graphs.behaviour().outline().members;
+    let mut roles = BTreeSet::from_iter(members.iter().map(|member| member.role));
+    roles.retain(|role| (0..members.len()).all(|node| members[node].role != *role || is_idle(graphs, node)));
+    roles
+}
 
-    /// Whether a node has always had the same state, timers and choices while it was up.
-    pub(crate) fn has_one_running_state(&self, node: usize) -> bool {
-        let running = self.states_of(node).filter(|state| state.is_up());
-        let mut values = running.map(|state| (state.life, state.timers, state.choices));
-        let first = values.next();
-        values.all(|value| Some(value) == first)
-    }
+/// Whether a node has always had the same state, timers and choices while it was up.
+pub(crate) fn has_one_running_state(graphs: &NodeGraphs, node: usize) -> bool {
+    let running = states(graphs, node).filter(|state| state.is_up());
+    let mut values = running.map(|state| (state.life, state.timers, state.choices));
+    let first = values.next();
+    values.all(|value| Some(value) == first)
+}
 
-    pub(crate) fn has_saved(&self, node: usize) -> bool {
-        self.states_of(node).any(|state| state.storage.is_some())
-    }
+pub(crate) fn has_saved(graphs: &NodeGraphs, node: usize) -> bool {
+    states(graphs, node).any(|state| state.storage.is_some())
+}
 
-    fn is_idle(&self, node: usize) -> bool {
-        let has_own_events = |state: &NodeState| state.timers != Lists::EMPTY || state.choices != Lists::EMPTY;
+fn is_idle(graphs: &NodeGraphs, node: usize) -> bool {
+    let has_own_events = |state: &NodeState| state.timers != Lists::EMPTY || state.choices != Lists::EMPTY;
 
-        self.senders_to(node).next().is_none()
-            && self.has_one_running_state(node)
-            && !self.states_of(node).any(has_own_events)
-            && !self.has_saved(node)
-            && (0..self.nodes.len()).all(|receiver| self.senders_to(receiver).all(|sender| sender != node))
-    }
+    senders_to(graphs, node).next().is_none()
+        && has_one_running_state(graphs, node)
+        && !states(graphs, node).any(has_own_events)
+        && !has_saved(graphs, node)
+        && (0..graphs.rules().node_count()).all(|receiver| senders_to(graphs, receiver).all(|sender| sender != node))
+}
 
-    fn states_of(&self, node: usize) -> impl Iterator<Item = &NodeState> {
-        (0..self.state_count(node) as u32).map(move |state| self.state(node, state))
-    }
+fn states(graphs: &NodeGraphs, node: usize) -> impl Iterator<Item = &NodeState> {
+    (0..graphs.state_count(node) as u32).map(move |state| graphs.state(node, state))
+}
 
-    /// The sender of each message to a node. Notices of closed connections have numbers even if none is sent.
-    fn senders_to(&self, node: usize) -> impl Iterator<Item = usize> {
-        let sent = (0..self.message_count(node) as u32).filter(move |message| !self.is_notice(node, *message));
-        sent.map(move |message| self.sender(node, message))
-    }
+/// The sender of each message to a node. Notices of closed connections have numbers even if none is sent.
+fn senders_to(graphs: &NodeGraphs, node: usize) -> impl Iterator<Item = usize> {
+    let sent = (0..graphs.message_count(node) as u32).filter(move |message| !graphs.is_notice(node, *message));
+    sent.map(move |message| graphs.sender(node, message))
 }

@@ -30,7 +30,7 @@
 //! | `declared`, `queries` | renaming, and the protocol's other declarations |
 //! | `journal`, `checksums`, `saved` | the record of all calls, and checkpoints |
 
-mod activity;
+pub(super) mod activity;
 mod calls;
 mod channels;
 mod checksums;

@@ -50,7 +50,7 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     /// gives the same order.
     pub fn linearization<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> Linearization {
         if survey::is_running() {
-            survey::add_calls(self);
+            survey::add_calls(self.calls().map(|(_, call)| (&call.operation, call.answer.is_some())));
             return Linearization { order: Vec::new(), is_whole: true };
         }
 

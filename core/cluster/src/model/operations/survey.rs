@@ -2,7 +2,7 @@
 //!
 //! A client writes and then reads, but forgets to record the answer of the read. Every history is linearizable,
 //! whatever the server answers. A condition is a closure, so only running it shows that it is about linearizability,
-//! and on which calls. During a *survey*, [`Operations`] notes its calls in the place of searching a linearization, so
+//! and on which calls. During a *survey*, `Operations` notes its calls in the place of searching a linearization, so
 //! all histories of a check take little time.
 
 use std::cell::RefCell;
@@ -12,7 +12,6 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use quorate_system::system::Value;
 use rustc_hash::FxHashSet;
 
-use super::Operations;
 use crate::model::Datum;
 
 thread_local! {
@@ -67,8 +66,9 @@ impl Survey {
 
 /// Tells the checker that the running condition judges so many answers of calls.
 ///
-/// A property whose condition calls this, and never with more than 0, is *not tested*. [`Operations`] does that by
-/// itself. A condition that checks linearizability in another way should call it, also when it has nothing to check.
+/// A property whose condition calls this, and never with more than 0, is *not tested*.
+/// [`Operations`](super::Operations) does that by itself. A condition that checks linearizability in another way should
+/// call it, also when it has nothing to check.
 pub fn count_answers(answers: usize) {
     RUNNING.with_borrow_mut(|running| {
         if let Some(survey) = running {
@@ -81,16 +81,16 @@ pub(super) fn is_running() -> bool {
     RUNNING.with_borrow(Option::is_some)
 }
 
-/// Adds the calls to the running survey.
-pub(super) fn add_calls<O: Datum, A: Datum>(calls: &Operations<O, A>) {
+/// Adds calls to the running survey, each as its operation and whether it has an answer.
+pub(super) fn add_calls<'c, O: Datum>(calls: impl Iterator<Item = (&'c O, bool)>) {
     RUNNING.with_borrow_mut(|running| {
         let Some(survey) = running else { return };
 
         survey.has_answer.get_or_insert_default();
-        for (_, call) in calls.calls() {
+        for (operation, is_answered) in calls {
             // The hash stands for the operation. Fx would give `Write(1)` that of `Read`.
-            let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(&call.operation);
-            survey.add(hash, call.answer.is_some(), &|| Value::of(&call.operation));
+            let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(operation);
+            survey.add(hash, is_answered, &|| Value::of(operation));
         }
     });
 }
