@@ -10,9 +10,14 @@ pub(super) const COUNTS: &str = "quorate::protocol! {
     protocol Model;
     enum Msg { Go }
     role node: Peer { n: usize = 1 }
+    role waker: Waker { is_awake: bool }
     always small(node) { node.n < 2 }
 }
 impl Role for Peer {}
+impl Role for Waker {
+    fn on_start(&mut self, cx: &mut Cx) { cx.send(cx.id(), Msg::Go) }
+    fn on_msg(&mut self, _: Msg, _: &mut Cx) { self.is_awake = true }
+}
 ";
 
 /// A program that looks like a checker, and prints its `TEXT`. It does not depend on quorate, so cargo builds it at once.
