@@ -215,6 +215,11 @@ quorate::protocol! {
         }
     }
     impl {
+        /// A real node repeats what a crash has lost.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+
         fn hints(params: &Params, _: &Environment) -> Hints {
             Hints::default().off_unless(params.clients > 0, &["linearizable", "answered"], "-p clients=1 -p requests=0")
         }

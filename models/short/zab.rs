@@ -217,6 +217,13 @@ quorate::protocol! {
         }
         note { (State::Server(before), State::Server(after)) => after.note(before) }
     }
+
+    impl {
+        /// A real node repeats what a crash has lost.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+    }
 }
 
 impl Zab {

@@ -276,8 +276,8 @@ class Claims(Case):
 
         harmless = Request().with_param(first.part.name, 1).with_fault("loss", 0)
         occasions = [
-            # Progress rests on the restart.
-            (harmless.with_fault("crashes", 1, ("sink",)), ["--property", "arrives"]),
+            # Progress rests on the end of the pause.
+            (harmless.with_fault("pauses", 1, ("sink",)), ["--property", "arrives"]),
             # The first part is violated without the loss, and the second only with it.
             (Request().with_param(first.part.name, first.violating_value()).with_fault("loss", 2), []),
             # The deviation breaks nothing here.

@@ -175,8 +175,8 @@ class LostMessages(Case):
             self.quorate(f"simulate model.py --crashes 1,{role} --seed 1", 1, "published is violated")
 
     def test_the_explorer_offers_the_crash_between_the_save_and_the_send(self):
-        self.dual_write()
-        explorer = Explorer(self, "model.py --crashes 1,service")
+        self.dual_write('faults(crashes={"total": 1, "of": ["service"]})')
+        explorer = Explorer(self, "model.py")
         start = explorer.start()
         steps = explorer.get("options", code=start)["possible"]
         (within,) = (it for it in steps if "before the end" in it["text"])

@@ -93,7 +93,6 @@ class OverlappingCalls(Case):
 
     def test_an_answer_that_may_belong_to_two_calls_is_refused(self) -> None:
         self.check("calls.invoke(Register.write, 1); calls.invoke(Register.read)", 2, "cannot tell which one returns")
-        self.check("await gather(self._begin(), self._begin()); calls.returned(0)", 2, "must record its own answer")
         self.check("await spawn(self._begin()); calls.returned(0)", 0)
 
 

@@ -34,6 +34,12 @@ mod post {
         always few_starts(reader) { reader.starts < 3 }
         /// More letters survive more losses.
         eventually arrives(reader) { reader.seen != 0 }
+
+        impl {
+            fn assumes_reliable_links(&self) -> bool {
+                true
+            }
+        }
     }
 
     impl Role for Writer {

@@ -31,10 +31,16 @@ fn run(folder: &Path, command: &[&str]) -> (Exit, String) {
     (exit, String::from_utf8([out, err].concat()).unwrap())
 }
 
+/// The counter's clients repeat no request. The releases that wrote these files had no crash that loses one.
+#[track_caller]
+fn assert_only_a_lost_request_fails((exit, text): &(Exit, String)) {
+    assert_eq!(*exit, Exit::Differs, "{text}");
+    assert!(text.contains("1 FAILED") && text.contains("server crashes at step 1, `Read` to server is lost"), "{text}");
+}
+
 #[test]
 fn a_manifest_is_as_expected() {
-    let (exit, text) = run(copy_of("").path(), &["check", "counter.toml"]);
-    assert_eq!(exit, Exit::Expected, "{text}");
+    assert_only_a_lost_request_fails(&run(copy_of("").path(), &["check", "counter.toml"]));
 }
 
 #[test]
@@ -47,8 +53,10 @@ fn a_trace_is_confirmed() {
 fn search_resumes_from_a_released_checkpoint() {
     let folder = copy_of("");
     let check = ["check", "counter.toml", "--name", "three clients, and the server crashes", "--resume", "checkpoint"];
-    let (exit, text) = run(folder.path(), &check);
-    assert_eq!(exit, Exit::Expected, "{text}");
+    let resumed = run(folder.path(), &check);
+    assert_only_a_lost_request_fails(&resumed);
+
+    let text = resumed.1.replace("again: ", "");
     // The count matches a full run of the released program, and the search did not start over.
     assert!(text.contains(" 2,427 ") && !text.contains("again") && !text.contains("begins now"), "{text}");
 }
@@ -115,10 +123,10 @@ fn a_file_of_every_kind_from_every_release_opens() {
 #[test]
 fn the_specs_of_growth_and_of_a_scenario_pass() {
     let folder = copy_of("0.8");
-    for (spec, expected) in [("grown.toml", "7 as expected"), ("scenario.toml", "1 as expected")] {
-        let (exit, text) = run(folder.path(), &["check", spec]);
-        assert!(exit == Exit::Expected && text.contains(expected), "{spec}\n{text}");
-    }
+    assert_only_a_lost_request_fails(&run(folder.path(), &["check", "grown.toml"]));
+
+    let (exit, text) = run(folder.path(), &["check", "scenario.toml"]);
+    assert!(exit == Exit::Expected && text.contains("1 as expected"), "{text}");
 }
 
 fn read_json(file: &Path) -> Json {
@@ -134,7 +142,8 @@ fn the_commands_in_a_report_of_growth_have_its_verdicts() {
     for property in report["properties"].as_array().unwrap() {
         for (verdict, expected) in [("holds", Exit::Expected), ("violated", Exit::Differs)] {
             for instance in property[verdict].as_array().unwrap() {
-                let command = instance["command"].as_str().unwrap();
+                let former_crash = "--crashes 1,in_flight=kept,within_steps=late-saves ";
+                let command = instance["command"].as_str().unwrap().replace("--crashes 1 ", former_crash);
                 let (exit, text) = run(folder.path(), &Vec::from_iter(command.split(' ').skip(1)));
                 assert_eq!(exit, expected, "{command}\n{text}");
                 command_count += 1;

@@ -132,12 +132,15 @@ fn a_crash_that_prevents_a_save_prevents_only_the_facts_after_it() {
     assert_holds("saves-are-real", "-p write=after-ack");
     assert_violated("acks-are-saved", "-p write=after-ack");
 
-    for write in ["save", "ahead"] {
-        let crash = r#"--crashes {total=1,within_steps="messages"}"#;
-        let printed =
-            run(entry::<Journal>(), &format!("check journal {crash} --property acks-are-saved -p write={write}"));
-        assert_has(&printed, "acks-are-saved always holds");
-    }
+    assert_holds("acks-are-saved", "-p write=save");
+}
+
+#[test]
+fn a_crash_comes_between_two_facts_unless_the_check_rules_that_out() {
+    assert_violated("acks-are-saved", "-p write=ahead");
+
+    let command = "check journal --crashes 1,within_steps=saves --property acks-are-saved -p write=ahead";
+    assert_has(&run(entry::<Journal>(), command), "acks-are-saved always holds");
 }
 
 #[test]

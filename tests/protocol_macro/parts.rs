@@ -83,8 +83,9 @@ fn evidence_is_the_fields_that_a_condition_names() {
 }
 
 #[test]
-fn a_fact_is_recorded_with_the_save_even_if_a_crash_interrupts_the_step() {
-    assert_prints(r#"--property recorded --crashes {total=1,within_steps="messages"}"#, "recorded always holds");
+fn a_fact_follows_the_save_of_a_field() {
+    assert_prints("--property recorded --crashes 1", "recorded is violated after 1 step");
+    assert_prints("--property recorded --crashes 1,within_steps=late-saves", "recorded always holds");
 }
 
 #[test]

@@ -278,7 +278,9 @@ fn one_more_fault_keeps_a_violation() {
 fn the_assumption_changes_no_verdict_where_nothing_is_lost() {
     let mut violated_count = 0;
     for seed in seeds() {
-        for faults in ["", r#"--crashes {total=1,of=["server"]}"#, "--duplicates 1", "--network duplicating"] {
+        for faults in
+            ["", "--crashes 1,server,in_flight=kept,within_steps=late-saves", "--duplicates 1", "--network duplicating"]
+        {
             let plain = verdicts(seed, faults);
             assert_eq!(verdicts(seed, format!("{faults} --assume enough-resends").trim()), plain, "{seed} {faults}");
             violated_count += u32::from(plain.iter().any(|verdict| verdict == "violated"));

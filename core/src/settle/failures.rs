@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate_cluster::model::Environment;
+use quorate_cluster::model::{Breadth, Environment};
 use quorate_search::engine::Verdict;
 use quorate_system::cancel;
 use quorate_system::system::caveats::Subject;
@@ -57,7 +57,13 @@ pub(super) fn judge(searcher: &Searcher<'_>, environment: &Environment, answer: 
 
 /// Returns the states that keep each failed task, or `None` at a limit.
 fn search(searcher: &Searcher<'_>, environment: &Environment, states_max: usize) -> Option<BTreeMap<String, Keeping>> {
-    let built = searcher.build(environment)?;
+    // A message that a crash loses can keep a node from the code that receives the exception.
+    let mut environment = environment.clone();
+    if searcher.question.start.is_none() {
+        environment.interpretation.breadth = Breadth::All;
+    }
+
+    let built = searcher.build(&environment)?;
     let system: &dyn Explain = &*built;
     let declarations: &dyn Declarations = system.report_internals().declarations?;
     let first_states: Vec<Box<[Word]>> = match searcher.question.start {

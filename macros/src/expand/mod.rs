@@ -176,7 +176,7 @@ fn closed(declaration: &Declaration) -> TokenStream {
     let cases = declaration.connections.iter().map(|Connection { roles, notice }| {
         let [first, second] = roles.each_ref().map(|role| declaration.role(role).map(roles::ids));
         quote! {
-            if [(one, other), (other, one)].iter().any(|ends| #first.contains(&ends.0) && #second.contains(&ends.1)) {
+            if quorate_ends.iter().any(|ends| #first.contains(&ends.0) && #second.contains(&ends.1)) {
                 return Some(#notice);
             }
         }
@@ -185,7 +185,8 @@ fn closed(declaration: &Declaration) -> TokenStream {
     let scope = roles::scope(declaration);
     quote! {
         #[allow(unused_variables, clippy::clone_on_copy)]
-        fn closed(&self, one: #id, other: #id) -> Option<<Self::Actor as ::quorate::Actor>::Msg> {
+        fn closed(&self, quorate_one: #id, quorate_other: #id) -> Option<<Self::Actor as ::quorate::Actor>::Msg> {
+            let quorate_ends = [(quorate_one, quorate_other), (quorate_other, quorate_one)];
             #scope
             #(#cases)*
             None

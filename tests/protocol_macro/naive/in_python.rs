@@ -39,7 +39,7 @@ pub fn source(tables: Tables, probes: &[Sight]) -> String {
     let mut text = HEAD.to_owned();
     text.extend((0..3).map(|node| class(tables, node)));
     text += "client, server, other = Client.one(), Server.one(), Other.one()\n";
-    if tables.is_connected {
+    if tables.is_connected() {
         text += "connect(client, server)\n";
     }
 
@@ -58,7 +58,7 @@ pub fn source(tables: Tables, probes: &[Sight]) -> String {
 fn class(tables: Tables, node: usize) -> String {
     let name = ["Client", "Server", "Other"][node];
     let messages = (0..KIND_COUNT).filter(|kind| tables.route(*kind).1 == node).map(Input::Message);
-    let notice = (tables.is_connected && node == CLIENT).then_some(Input::Closed);
+    let notice = (tables.is_connected() && node == CLIENT).then_some(Input::Closed);
 
     let mut text = format!("class {name}(Node):\n    disk, kept, heard = durable(0), 0, 0\n");
     for input in messages.chain(notice).chain([Input::Start]) {

@@ -7,10 +7,10 @@ use super::world::Sight;
 use super::{Verdicts, verdicts_of};
 
 macro_rules! drawn {
-    ($module:ident, $is_connected:literal, $($connection:tt)*) => {
+    ($module:ident, $link:ident, $($connection:tt)*) => {
         #[allow(dead_code, reason = "only one of the two has a notice")]
         mod $module {
-            use crate::naive::tables::{CLIENT, Effect, Input, Tables, code};
+            use crate::naive::tables::{CLIENT, Effect, Input, Link, Tables, code};
 
             quorate::protocol! {
                 pub protocol Drawn;
@@ -65,7 +65,7 @@ macro_rules! drawn {
 
             impl Peer {
                 fn handle(&mut self, input: Input, cx: &mut Cx) {
-                    let tables = Tables { seed: cx.params.seed, is_connected: $is_connected };
+                    let tables = Tables { seed: cx.params.seed, link: Link::$link };
                     self.heard = input.heard(self.heard);
 
                     for effect in tables.effects(cx.id().into(), input, self.kept != 0) {
@@ -84,12 +84,13 @@ macro_rules! drawn {
     };
 }
 
-drawn!(apart, false,);
-drawn!(connected, true, connect client, server => Msg::Closed;);
+drawn!(apart, None,);
+drawn!(connected, Ordered, connect client, server => Msg::Closed;);
 
 /// The verdicts for each probe.
 pub fn check(tables: Tables, probes: &[Sight], options: &str) -> Vec<Verdicts> {
-    let protocol: &dyn Entry = if tables.is_connected { entry::<connected::Drawn>() } else { entry::<apart::Drawn>() };
+    let protocol: &dyn Entry =
+        if tables.is_connected() { entry::<connected::Drawn>() } else { entry::<apart::Drawn>() };
     let params = |probe: &Sight| format!("-p seed={} -p nodes={} -p facts={}", tables.seed, probe.nodes, probe.facts);
     probes.iter().flat_map(|probe| verdicts_of(protocol, &format!("{} {options}", params(probe)))).collect()
 }

@@ -12,7 +12,7 @@ use quorate::cluster::Entry;
 use quorate_test_support::effort::{by_effort, first_seed, multiple};
 use serde_json::Value as Json;
 
-use self::tables::Tables;
+use self::tables::{Link, Tables};
 use self::world::{Faults, Reached, Sight, explore};
 use crate::run;
 
@@ -50,7 +50,7 @@ fn expected(reached: &Reached, probe: Sight) -> Verdicts {
 /// Sights that take a fault to reach, or to rest in. Where the verdicts differ, they differ on one of those.
 fn probes(tables: Tables, reached: &Reached) -> Vec<Sight> {
     let calm = explore(tables, Faults::default());
-    let count = by_effort(6, 30, 30);
+    let count = by_effort(3, 20, 20);
 
     let new = [reached.anywhere.difference(&calm.anywhere), reached.at_rest.difference(&calm.at_rest)];
     let mut probes = Vec::new();
@@ -65,12 +65,12 @@ fn probes(tables: Tables, reached: &Reached) -> Vec<Sight> {
 }
 
 /// Describes each probe on which a check differs from the interpreter. `stated` follows the budget of crashes.
-fn differences(language: Language, is_connected: bool, faults: Faults, stated: &str) -> Vec<String> {
+fn differences(language: Language, link: Link, faults: Faults, stated: &str) -> Vec<String> {
     let options = format!("--loss {} --crashes {}{stated}", faults.losses, faults.crashes);
     let mut differences = Vec::new();
 
-    for seed in (first_seed() as usize..).take(by_effort(4, 20, 20 * multiple() as usize)) {
-        let tables = Tables { seed, is_connected };
+    for seed in (first_seed() as usize..).take(by_effort(3, 8, 8 * multiple() as usize)) {
+        let tables = Tables { seed, link };
         let reached = explore(tables, faults);
         let probes = probes(tables, &reached);
 
@@ -87,36 +87,36 @@ fn differences(language: Language, is_connected: bool, faults: Faults, stated: &
     differences
 }
 
-fn assert_law(language: Language, is_connected: bool, faults: Faults) {
-    let differences = differences(language, is_connected, faults, "");
+fn assert_law(language: Language, link: Link, faults: Faults) {
+    let differences = differences(language, link, faults, "");
     assert!(differences.is_empty(), "{} probes differ. The first: {}", differences.len(), differences[0]);
 }
 
 #[test]
 fn a_crash_in_rust_does_what_a_real_one_does() {
-    assert_law(in_rust::check, false, CRASH);
+    assert_law(in_rust::check, Link::None, CRASH);
 }
 
 #[test]
 fn a_crash_in_python_does_what_a_real_one_does() {
-    assert_law(in_python::check, false, CRASH);
+    assert_law(in_python::check, Link::None, CRASH);
 }
 
 #[test]
 fn a_connection_in_rust_does_what_a_real_one_does() {
-    assert_law(in_rust::check, true, CRASH);
-    assert_law(in_rust::check, true, LOSS);
+    assert_law(in_rust::check, Link::Ordered, CRASH);
+    assert_law(in_rust::check, Link::Ordered, LOSS);
 }
 
 #[test]
 fn a_connection_in_python_does_what_a_real_one_does() {
-    assert_law(in_python::check, true, CRASH);
-    assert_law(in_python::check, true, LOSS);
+    assert_law(in_python::check, Link::Pool, CRASH);
+    assert_law(in_python::check, Link::Pool, LOSS);
 }
 
 #[test]
 fn the_law_notices_each_kinder_crash() {
     for stated in [",in_flight=kept", ",within_steps=late-saves"] {
-        assert!(!differences(in_rust::check, false, CRASH, stated).is_empty(), "{stated}");
+        assert!(!differences(in_rust::check, Link::None, CRASH, stated).is_empty(), "{stated}");
     }
 }

@@ -31,8 +31,18 @@ pub enum Effect {
 #[derive(Clone, Copy, Debug)]
 pub struct Tables {
     pub seed: usize,
-    /// Whether the client and the server have a connection.
-    pub is_connected: bool,
+    pub link: Link,
+}
+
+/// What is between the client and the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Link {
+    /// They send messages like any other pair.
+    None,
+    /// One connection, which keeps the order.
+    Ordered,
+    /// Connections that close together, and keep no order.
+    Pool,
 }
 
 impl Input {
@@ -47,6 +57,10 @@ impl Input {
 }
 
 impl Tables {
+    pub fn is_connected(self) -> bool {
+        self.link != Link::None
+    }
+
     /// The sender and the receiver of the messages of a kind.
     pub fn route(self, kind: usize) -> (usize, usize) {
         let routes = [(0, 1), (1, 0), (1, 2), (0, 1), (0, 2), (2, 1), (2, 0)];
@@ -60,7 +74,7 @@ impl Tables {
             Input::Start | Input::Closed => (0, false),
         };
         let may_send = |kind: &usize| match self.route(*kind) {
-            (SERVER, CLIENT) if self.is_connected => node == SERVER && is_request,
+            (SERVER, CLIENT) if self.is_connected() => node == SERVER && is_request,
             (sender, _) => sender == node,
         };
 

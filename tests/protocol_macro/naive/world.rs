@@ -1,11 +1,11 @@
 //! The naive interpreter: what can real nodes do with these tables? It shares no rule and no setting with the cluster.
 //!
 //! Each effect of a handler is a step of its own, and a node can crash between any two steps. While it is down, any message to it
-//! may be lost. When a connection closes, each request in flight may arrive at any later time, or never.
+//! may be lost. When a connection closes, the requests in flight may arrive at any later time, or never.
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 
-use super::tables::{CLIENT, Effect, Input, SERVER, Tables, code};
+use super::tables::{CLIENT, Effect, Input, Link, SERVER, Tables, code};
 
 /// How many faults a run may have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -44,8 +44,8 @@ struct Connection {
     requests: VecDeque<usize>,
     /// What is on its way to the client: answers, and the notice that the connection has closed.
     answers: VecDeque<Input>,
-    /// The requests of closed connections.
-    late: Vec<usize>,
+    /// The requests of the closed connection.
+    late: VecDeque<usize>,
     /// Whether the server is handling one of those.
     serves_closed: bool,
 }
@@ -125,23 +125,27 @@ impl World {
             world.connection.serves_closed = is_late;
             world.begin(tables, SERVER, Input::Message(kind));
         };
-        if self.is_ready(SERVER) && !self.connection.requests.is_empty() {
-            next.push(self.with(|world| {
-                let kind = world.connection.requests.pop_front().unwrap();
-                serve(world, kind, false);
-            }));
-        }
-        for (place, &kind) in self.connection.late.iter().enumerate() {
-            let lost = self.with(|world| _ = world.connection.late.remove(place));
-            next.extend(self.is_ready(SERVER).then(|| lost.with(|world| serve(world, kind, true))));
-            next.push(lost);
-        }
+        let is_next = |place: usize| place == 0 || tables.link == Link::Pool;
 
-        // The client gets the next answer, or the notice in the place of all answers before it.
+        for (place, &kind) in self.connection.requests.iter().enumerate() {
+            let taken = self.with(|world| _ = world.connection.requests.remove(place));
+            next.extend(
+                (self.is_ready(SERVER) && is_next(place)).then(|| taken.with(|world| serve(world, kind, false))),
+            );
+        }
+        for (place, &kind) in self.connection.late.iter().enumerate().filter(|(place, _)| is_next(*place)) {
+            let taken = self.with(|world| _ = world.connection.late.remove(place));
+            next.extend(self.is_ready(SERVER).then(|| taken.with(|world| serve(world, kind, true))));
+        }
+        next.extend((!self.connection.late.is_empty()).then(|| self.with(|world| world.connection.late.clear())));
+
+        // The client gets an answer, or the notice in the place of all answers before it.
+        let notice_at = self.connection.answers.iter().position(|input| *input == Input::Closed);
         for (place, &input) in self.connection.answers.iter().enumerate() {
-            if self.is_ready(CLIENT) && (place == 0 || input == Input::Closed) {
+            let may_arrive = input == Input::Closed || is_next(place) && notice_at.is_none_or(|at| place < at);
+            if self.is_ready(CLIENT) && may_arrive {
                 next.push(self.with(|world| {
-                    world.connection.answers.drain(..=place);
+                    world.connection.answers.drain(if input == Input::Closed { 0 } else { place }..=place);
                     world.begin(tables, CLIENT, input);
                 }));
             }
@@ -179,8 +183,8 @@ impl World {
             Effect::Save(number) => self.nodes[node].saved = number,
             Effect::Record(number) => self.facts += number,
             Effect::Send(kind) => match tables.route(kind) {
-                (CLIENT, SERVER) if tables.is_connected => self.connection.request(kind),
-                (SERVER, CLIENT) if tables.is_connected => self.connection.answer(kind),
+                (CLIENT, SERVER) if tables.is_connected() => self.connection.request(kind),
+                (SERVER, CLIENT) if tables.is_connected() => self.connection.answer(kind),
                 _ => self.messages.insert(self.messages.partition_point(|other| *other < kind), kind),
             },
         }
@@ -189,10 +193,10 @@ impl World {
     fn crash(&mut self, tables: Tables, node: usize) {
         self.nodes[node] = Node { is_down: true, saved: self.nodes[node].saved, ..Node::default() };
 
-        if tables.is_connected && node == CLIENT {
+        if tables.is_connected() && node == CLIENT {
             self.connection.close();
             self.connection.answers.clear();
-        } else if tables.is_connected && node == SERVER {
+        } else if tables.is_connected() && node == SERVER {
             self.connection.close();
             self.connection.late.clear();
         }
@@ -211,7 +215,6 @@ impl Connection {
 
     fn close(&mut self) {
         self.late.extend(self.requests.drain(..));
-        self.late.sort_unstable();
         self.serves_closed = true;
         if !self.answers.contains(&Input::Closed) {
             self.answers.push_back(Input::Closed);

@@ -14,9 +14,9 @@ use quorate_system::system::{
     Shortcuts, Snapshot, StarSystem, SymmetryVerifier, TimerClaims, TimerFairness, Verifiers, Word, WorkMeter,
 };
 
-use super::activity::Activity;
 use super::any::AnyCluster;
 use super::declarations::former_action;
+use super::judge::Activity;
 use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;

@@ -141,7 +141,7 @@
 //! - A drop *resets* the connection of its message, and a partition those of which it cuts a direction: the answers
 //!   are lost, and each end that is up gets a notice.
 //! - A notice can overtake the messages before it. Those of a [server](crate::model::Protocol::serves) are then lost. A
-//!   request is *late* instead, if it does the same before and after the notice. It then has no order, passes a partition,
+//!   request is *late* instead, if it does the same before and after the notice. It then keeps its order only with those of its connection, passes a partition,
 //!   can be dropped without a budget, and its answer is discarded.
 //! - A notice is delivered like a message, but passes a partition and is never dropped. Two in a row are one. A message
 //!   that equals the notice is one. Across a partition it is overdue only in a [session](#sessions).
@@ -266,7 +266,7 @@
 //! | `unlinked`, `star` | the cluster without its network; as a centre and leaves |
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
-//! | `activity`, `withheld` | whether a node has done anything; which properties could notice the steps that a system lacks |
+//! | `withheld` | which properties could notice the steps that a system lacks |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
 //! | `pruning` | `Pruner`: states without the calls that no node awaits |
 //! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
@@ -275,7 +275,6 @@
 //! | `nodes` | `NodeGraphs`: node states, messages, effects, histories and the journal. It runs the handlers |
 //! | `rules` | `Rules`: the environment, decoded once |
 
-mod activity;
 mod actors;
 mod any;
 mod blocked;

@@ -7,7 +7,7 @@
 //! | withheld | matters to |
 //! |---|---|
 //! | a crash before a late save | all properties |
-//! | a crash before or after a late fact | those that read the history |
+//! | a crash before or after a late fact | those that read the history, and those that notice a lost message |
 //! | a message that a crash loses or keeps back | deadlocks, liveness, and what reads the messages. All properties, if a delayed message holds up something else |
 //! | late requests and lost answers; the order between nodes without a connection | all properties |
 //!
@@ -39,10 +39,7 @@ pub(super) fn withheld(steps: &Steps) -> Withheld {
     if is_reordered || lacks_late_requests(steps) || lacks_losses && notices_delays(steps) {
         withheld.all = PropertySet::ALL;
     } else if lacks_losses {
-        let cards = steps.judge().conditions().cards();
-        let of_progress =
-            PropertySet::of(cards.len(), |ix| matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
-        withheld.all = of_progress.union(steps.judge().reading_messages(MessageReading::Reads));
+        withheld.all = of_progress(steps).union(steps.judge().reading_messages(MessageReading::Reads));
         withheld.all_if_reading = steps.judge().reading_messages(MessageReading::NotYet);
 
         // The conditions of a stateright model get the network, and nothing shows whether they read it.
@@ -84,10 +81,18 @@ fn noticing_late_effects(steps: &Steps) -> PropertySet {
     if own.points == Points::None && real.points != Points::None && steps.graphs().has_seen(Pattern::LateSave) {
         PropertySet::ALL
     } else if real.separates_facts && !own.separates_facts && steps.graphs().has_seen(Pattern::LateFact) {
-        steps.judge().conditions().seeing_facts()
+        // The crash takes the message that began the step with it.
+        let seeing_facts = steps.judge().conditions().seeing_facts();
+        if notices_delays(steps) { PropertySet::ALL } else { seeing_facts.union(of_progress(steps)) }
     } else {
         PropertySet::EMPTY
     }
+}
+
+/// The deadlocks and the liveness properties.
+fn of_progress(steps: &Steps) -> PropertySet {
+    let cards = steps.judge().conditions().cards();
+    PropertySet::of(cards.len(), |ix| matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph))
 }
 
 /// Whether a real crash could lose a message, or keep it back, where none of this system does.

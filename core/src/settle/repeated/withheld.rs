@@ -109,7 +109,8 @@ impl Repeater<'_> {
             environment.interpretation.interrupted_starts = number;
 
             // There is no such system if an assumption rules out that state.
-            if doubted.is_empty() || cluster.in_environment(&environment).is_none() {
+            let is_ruled_out = || !environment.assume.is_empty() && cluster.in_environment(&environment).is_none();
+            if doubted.is_empty() || is_ruled_out() {
                 continue;
             }
             match self.repeat(environment, doubted, answer) {

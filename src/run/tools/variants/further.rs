@@ -9,7 +9,7 @@ use quorate_core::engine::{Method, Paths, StopWhen, Verdict};
 use quorate_core::model::DeviationCard;
 use quorate_core::system::PropertySet;
 
-use super::{Pair, TriedDeviation};
+use super::tried::{Pair, TriedDeviation};
 use crate::run::explain::repetition::warn_of_unused;
 use crate::run::result::{CheckOutcome, CheckResult};
 use crate::run::search::{RunOptions, Search};

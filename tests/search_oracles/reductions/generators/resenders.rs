@@ -96,7 +96,7 @@ impl Resenders {
         environment.crashes.in_flight = dice.pick(&[InFlightAtCrash::Kept, InFlightAtCrash::Lost]);
         environment.lost_saves.total = budget(dice, 15);
         environment.crashes.within_steps = if dice.percent(25) { WithinSteps::Messages } else { WithinSteps::Never };
-        if dice.percent(20) {
+        if self::dice(self.seed, Topic::Environment, &[1]).percent(15) {
             environment.crashes.in_flight = InFlightAtCrash::Either;
             environment.interpretation.breadth = Breadth::All;
         }

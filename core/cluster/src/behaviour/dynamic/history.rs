@@ -22,11 +22,22 @@ pub(super) fn or_fail<T>(result: Result<T, Breakdown>) -> T {
     })
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Fact {
     Own(Term),
     /// With its [caller](crate::dynamic::Effect::Caller) within the node, if it has one.
     Call(CallFact<Term, Term>, Option<Term>),
+}
+
+/// A checkpoint holds the hash of each fact, and that does not cover the caller.
+impl Hash for Fact {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        std::mem::discriminant(self).hash(state);
+        match self {
+            Self::Own(fact) => fact.hash(state),
+            Self::Call(fact, _) => fact.hash(state),
+        }
+    }
 }
 
 /// Reports show no caller: the name of a task is internal.
@@ -85,18 +96,16 @@ impl Past {
         }
     }
 
-    /// The call of `node` that an answer belongs to. `None` if that is unknown.
+    /// The call of `node` that an answer belongs to. `None` if it has made none.
     fn close_call(&mut self, node: Id, caller: Option<&Term>) -> Option<usize> {
         if let Some(own) = caller.and_then(|caller| self.open_calls.remove(&(node, caller.clone()))) {
             return Some(own);
         }
 
-        // Other code may record the answer to a caller's call, unless it could also mean that of a second caller.
+        // Other code may record the answer to a caller's call.
         let last = self.calls.of(node).len().checked_sub(1)?;
-        let is_of_caller =
-            self.open_calls.extract_if(.., |(of, _), call_ix| (*of, *call_ix) == (node, last)).count() > 0;
-        let is_ambiguous = is_of_caller && self.open_calls.keys().any(|(of, _)| *of == node);
-        (!is_ambiguous).then_some(last)
+        self.open_calls.retain(|(of, _), call_ix| (*of, *call_ix) != (node, last));
+        Some(last)
     }
 
     /// `None` if the protocol has no sequential object.

@@ -254,10 +254,7 @@ impl Conditions {
             return PropertySet::ALL;
         }
 
-        // A change of the history is a way out of a deadlock.
-        let is_seeing =
-            |ix: usize| self.property_reads(ix, gets_history) || self.cards[ix].kind.shows_in() == ShowsIn::Deadlock;
-        PropertySet::of(self.cards.len(), is_seeing).union(self.of_history)
+        PropertySet::of(self.cards.len(), |ix| self.property_reads(ix, gets_history)).union(self.of_history)
     }
 
     /// Whether anything is assumed.

@@ -24,8 +24,9 @@
 //! | `panics` | the calls of the code, and what a panic means |
 //! | `symmetry`, `images` | whether conditions ignore the names of nodes: for the full search, and for the reductions |
 //! | `unread` | whether a proof may leave facts out of the history |
-//! | `vacuity` | whether a property that holds had anything to judge |
+//! | `vacuity`, `activity` | whether a property that holds had anything to judge |
 
+mod activity;
 mod conditions;
 mod findings;
 mod images;
@@ -41,6 +42,7 @@ use quorate_system::refusal::Breakdown;
 use quorate_system::store::table::Table;
 use quorate_system::store::{Chunks, Pages};
 
+pub(crate) use self::activity::Activity;
 use self::conditions::Conditions;
 pub use self::conditions::handlers_behave;
 pub(crate) use self::images::ConditionImages;

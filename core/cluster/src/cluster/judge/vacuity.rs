@@ -15,9 +15,9 @@
 use quorate_system::system::{PropertyKind, StepKind, Successors, Vacuity, Word};
 
 use super::Judge;
+use super::activity::Activity;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
-use crate::cluster::activity::Activity;
 use crate::cluster::nodes::NodeState;
 use crate::model::Survey;
 
@@ -82,7 +82,11 @@ fn stands_still(judge: &Judge, first_steps: &dyn Fn() -> Successors) -> bool {
 
     // A node that restarts from a disk runs code that its first start has not run.
     let may_recover = nodes().any(|node| judge.rules().targets().crashing[node] && activity.has_saved(node));
-    !may_recover && first_steps().kinds().all(|kind| kind.is_fault() || kind == StepKind::Tick)
+
+    // A message with a least delay arrives only after some ticks.
+    let start = judge.words.initial();
+    let is_quiet = nodes().all(|node| judge.words.inbox(node, start[node]).is_empty());
+    !may_recover && first_steps().kinds().all(|kind| kind.is_fault() || kind == StepKind::Tick && is_quiet)
 }
 
 /// Whether what a condition reads is certainly the same in all states as in `start`. It compares each history, or the

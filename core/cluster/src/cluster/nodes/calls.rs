@@ -25,6 +25,7 @@ use smallvec::SmallVec;
 use super::NodeGraphs;
 use super::commands::ListEdits;
 use super::event::NodeEvent;
+use super::patterns::Caller;
 use super::state::HandlerFailure;
 use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
@@ -336,12 +337,38 @@ impl NodeGraphs {
     #[inline(always)]
     fn conclude(&self, call: &NodeCall, Act { mut after, commands }: Act) -> CallResult {
         self.note_renewals(call, &commands);
-        self.patterns.note_call(self, call, &commands, after);
+        self.note_patterns(call, &commands, after);
         let sent = self.apply_commands(call.node, &commands, &mut after);
         self.note_save(call, &mut after);
+        if self.rules.crashes().loses_first_sends {
+            after.has_only_started = self.has_only_started(call, &after, &commands);
+        }
+
         let outcome = CallResult { after, sent, facts: None, at_crash: None };
         self.note_ignored(call, &outcome);
         CallResult { facts: self.observe(call, &outcome), ..outcome }
+    }
+
+    /// Notes what a withheld step could change about a call. `stored` has the storage before its commands.
+    #[inline]
+    fn note_patterns(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
+        let environment = self.rules.environment();
+        if environment.crashes.total.allows_any() || environment.orders_only_connections {
+            let (crashing, channels) = (&self.rules.targets().crashing[..], &self.channels);
+            let caller = Caller { node: call.node, is_starting: call.event == NodeEvent::Start, crashing, channels };
+            self.patterns.note_call(caller, commands, || self.stages(call.node, commands, stored));
+        }
+    }
+
+    /// What [`NodeState::has_only_started`] is after a whole step. An ignored message is no step of its node.
+    fn has_only_started(&self, call: &NodeCall, after: &NodeState, commands: &[Command]) -> bool {
+        let sends = commands.iter().any(|command| matches!(command, Command::Send { .. }));
+        if call.event == NodeEvent::Start {
+            return sends && self.rules.targets().crashing[call.node];
+        }
+
+        let has_acted = sends || commands.contains(&Command::Record) || *after != call.before;
+        call.before.has_only_started && !(call.event.runs_handler() && has_acted)
     }
 
     /// Applies commands to the node in order, and returns the messages sent.

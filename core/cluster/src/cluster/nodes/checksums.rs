@@ -115,6 +115,7 @@ impl NodeGraphs {
         // A state without these parts keeps the sum that checkpoints have for it.
         let is_plain = node.boot.restarts == 0 && awaited.iter().all(|peers| peers.is_empty());
         let summed = if is_plain { summed } else { sum(&(summed, node.boot.restarts, awaited)) };
+        let summed = if node.has_only_started { sum(&(summed, true)) } else { summed };
         if node.boot.ticks == 0 { summed } else { sum(&(summed, node.boot.ticks)) }
     }
 

@@ -100,6 +100,7 @@ impl NodeGraphs {
             loose_saves: self.lists.number_loose_saves(&loose_saves),
             unsynced: self.lists.number_unsynced(&unsynced),
             boot: node.boot,
+            has_only_started: node.has_only_started,
             timers: self.lists.number_timers(&timers),
             choices: self.lists.number_choices(&choices),
         }

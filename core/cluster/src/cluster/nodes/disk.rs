@@ -147,7 +147,7 @@ impl NodeGraphs {
         // The clock survives. Timers and choices are gone, and no later crash can undo the earlier saves.
         let restarts = self.next_restart(node, state.boot.restarts);
         let life = state.actor_state().map_or(Life::Down, |state| self.down_after(state));
-        NodeState { life, boot: Boot { restarts, ..state.boot }, ..down }
+        NodeState { life, boot: Boot { restarts, ..state.boot }, has_only_started: state.has_only_started, ..down }
     }
 
     /// The number of a node's next restart. It stays 0 unless the node reads it. With unlimited crashes it wraps to

@@ -7,7 +7,7 @@
 use quorate_system::running::Handler;
 use quorate_system::system::StepKind;
 
-use crate::cluster::rules::Passing;
+use crate::cluster::rules::{Cost, Passing};
 
 /// An event at one node. A message is identified by its number among those ever sent to the node. A timer or option is
 /// identified by its index in the node state.
@@ -115,6 +115,21 @@ impl Crash {
             StepKind::TearSave | StepKind::PowerFailure => NodeEvent::Damage(self.number),
             _ => NodeEvent::Crash,
         }
+    }
+}
+
+/// A crash within the first start of a node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CrashedStart {
+    pub(crate) node: usize,
+    /// Its place among the crashes within that start.
+    pub(super) place: u32,
+    pub(super) crash: Crash,
+}
+
+impl CrashedStart {
+    pub(crate) fn cost(self) -> Cost<'static> {
+        Cost { kind: self.crash.kind, number: self.crash.number, within: None }
     }
 }
 

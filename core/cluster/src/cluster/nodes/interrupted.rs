@@ -45,7 +45,8 @@ impl NodeGraphs {
 
     /// The ways to crash within a step: after each part of it, each crash that is possible with the saves of that part.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
-        let rules = if call.event == NodeEvent::Start { Starts(self).crash_rules() } else { self.rules.crashes() };
+        let is_start = call.event == NodeEvent::Start;
+        let rules = if is_start { Starts(self).crash_rules() } else { self.rules.crashes() };
 
         // Unless the check asks for these crashes, a message that is kept back counts as sent and lost. So no observer can
         // tell it from a delayed one. On a connection, the notice of the crash loses it anyway.
@@ -55,7 +56,11 @@ impl NodeGraphs {
 
         // No command has been applied, so `after` still has the old storage.
         let Act { after, commands } = self.handle(call);
-        let parts = self.stages(call.node, &commands, after).parts(rules, is_certain);
+        let stages = self.stages(call.node, &commands, after);
+        let mut parts = stages.parts(rules, is_certain);
+        if is_start && (rules.separates_facts || rules.points == Points::Saves) {
+            parts.extend(stages.before_lasting_effect());
+        }
 
         let mut interruptions = Vec::new();
         for Part { stored, sent, issued, recorded, has_saved_all } in parts {
@@ -72,7 +77,7 @@ impl NodeGraphs {
                     down.unsynced != call.before.unsynced && !self.lists.unsynced(&down).is_empty();
                 // A crash before the step would do the same.
                 let is_nothing = sent.is_empty() && down.storage == call.before.storage && !has_other_unsynced;
-                if !is_nothing || recorded > 0 {
+                if !is_nothing || recorded > 0 || is_start && stored == after {
                     interruptions.push(Interruption {
                         at_crash,
                         sent: sent.clone(),
@@ -94,7 +99,8 @@ impl NodeGraphs {
             observed.push(notice);
         }
 
-        let after = self.crashed(call.node, &at_crash, end.event());
+        let has_only_started = call.event == NodeEvent::Start && self.rules.crashes().loses_first_sends;
+        let after = self.crashed(call.node, &NodeState { has_only_started, ..at_crash }, end.event());
         let seen = CallResult { after, sent: observed, facts: None, at_crash: Some(at_crash.view()) };
         let facts = self.behaviour.observe_interrupted(&self.step_views(call, &seen), recorded);
         CallResult { sent, facts, ..seen }

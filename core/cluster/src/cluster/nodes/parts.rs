@@ -26,7 +26,7 @@ use crate::cluster::rules::{CrashRules, Points};
 /// Limit on the subsets of the messages sent after one save.
 const CHOICES_MAX: usize = 1 << 12;
 
-/// A non-empty proper subset of the effects of a step.
+/// A proper subset of the effects of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     /// The node with the saves and syncs of this part.
@@ -119,6 +119,16 @@ impl Stages {
         }
     }
 
+    /// The part without any effect, if the first effect is a save or a fact. Before a first start there is no ordinary crash.
+    pub(super) fn before_lasting_effect(&self) -> Option<Part> {
+        let first = &self.0[0];
+        let send_count = first.facts.first().map_or(first.sends.len(), |fact| fact.send_count);
+        let is_lasting = send_count == 0 && (self.0.len() > 1 || !first.facts.is_empty());
+
+        let (sent, issued) = (Vec::new(), Vec::new());
+        is_lasting.then_some(Part { stored: first.stored, sent, issued, recorded: 0, has_saved_all: false })
+    }
+
     /// Each message, with the node as it is stored when that is sent.
     pub(super) fn sends(&self) -> impl Iterator<Item = (u32, &NodeState)> {
         self.0.iter().flat_map(|stage| stage.sends.iter().map(|(_, message)| (*message, &stage.stored)))
@@ -157,7 +167,9 @@ impl Stages {
         for (ix, stage) in self.0.iter().enumerate().filter(|_| rules.separates_facts) {
             // Before the first effect, a crash is the same as one before the step.
             let is_first = ix == 0 && stage.facts.first().is_some_and(|fact| fact.send_count == 0);
-            for fact in &stage.facts[usize::from(is_first)..] {
+            let is_allowed =
+                |fact: &&Fact| !rules.keeps_last_sends || ix < last || fact.send_count == stage.sends.len();
+            for fact in stage.facts[usize::from(is_first)..].iter().filter(is_allowed) {
                 add(ix, &stage.sends[..fact.send_count], fact.recorded);
             }
         }
@@ -224,7 +236,7 @@ mod tests {
     }
 
     fn parts(commands: &[Command], points: Points, separates_facts: bool) -> Vec<Part> {
-        let rules = CrashRules { points, separates_facts, loses_first_sends: false, loses_unheard: false };
+        let rules = CrashRules { points, separates_facts, ..CrashRules::ATOMIC };
         stages(commands).parts(rules, |_| false)
     }
 

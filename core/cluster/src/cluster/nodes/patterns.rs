@@ -5,10 +5,8 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use super::NodeGraphs;
-use super::calls::NodeCall;
-use super::event::NodeEvent;
-use super::state::NodeState;
+use super::channels::Channels;
+use super::parts::Stages;
 use crate::behaviour::Command;
 
 /// Something that a handler has done. The messages are those between nodes without a connection.
@@ -28,6 +26,17 @@ pub(crate) enum Pattern {
     Send = 32,
 }
 
+/// The node whose handler has run, among the others.
+#[derive(Clone, Copy)]
+pub(super) struct Caller<'a> {
+    pub(super) node: usize,
+    /// Whether the handler is its first start.
+    pub(super) is_starting: bool,
+    /// By node: whether it may crash.
+    pub(super) crashing: &'a [bool],
+    pub(super) channels: &'a Channels,
+}
+
 /// The patterns that calls have had so far.
 #[derive(Default)]
 pub(super) struct Patterns(AtomicU32);
@@ -37,21 +46,29 @@ impl Patterns {
         self.0.load(Ordering::Relaxed) & pattern as u32 != 0
     }
 
-    /// Notes the patterns of a call. `stored` has the storage before its commands.
-    #[inline]
-    pub(super) fn note_call(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command], stored: NodeState) {
-        let environment = graphs.rules.environment();
-        if environment.crashes.total.allows_any() || environment.orders_only_connections {
-            self.note_sends(graphs, call, commands);
-            self.note_late_effects(graphs, call, commands, stored);
+    /// Notes the patterns among the commands of a call. `stages` divides them at each write.
+    pub(super) fn note_call(&self, caller: Caller<'_>, commands: &[Command], stages: impl FnOnce() -> Stages) {
+        self.note_sends(caller, commands);
+
+        // Most handlers have no write or fact after their first command, and that test is cheaper than the stages.
+        let is_lasting = |command: &Command| matches!(command, Command::Save(_) | Command::Sync(_) | Command::Record);
+        if caller.is_starting || !caller.crashing[caller.node] || !commands.iter().skip(1).any(is_lasting) {
+            return;
+        }
+
+        let stages = stages();
+        if stages.has_late_save() {
+            self.note(Pattern::LateSave);
+        }
+        if stages.has_late_fact() {
+            self.note(Pattern::LateFact);
         }
     }
 
-    fn note_sends(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command]) {
-        let crashing = &graphs.rules.targets().crashing;
+    fn note_sends(&self, Caller { node, is_starting, crashing, channels }: Caller<'_>, commands: &[Command]) {
         for command in commands {
             let Command::Send { to, .. } = *command else { continue };
-            if to >= graphs.nodes.len() || graphs.channels.are_connected(call.node, to) {
+            if to >= crashing.len() || channels.are_connected(node, to) {
                 continue;
             }
 
@@ -59,26 +76,9 @@ impl Patterns {
             if crashing[to] {
                 self.note(Pattern::SendToCrashing);
             }
-            if crashing[call.node] {
-                self.note(if call.event == NodeEvent::Start { Pattern::FirstSend } else { Pattern::SendFromCrashing });
+            if crashing[node] {
+                self.note(if is_starting { Pattern::FirstSend } else { Pattern::SendFromCrashing });
             }
-        }
-    }
-
-    fn note_late_effects(&self, graphs: &NodeGraphs, call: &NodeCall, commands: &[Command], stored: NodeState) {
-        // Most handlers have no write or fact after their first command, and that test is cheaper than the stages.
-        let is_lasting = |command: &Command| matches!(command, Command::Save(_) | Command::Sync(_) | Command::Record);
-        let may_be_late = graphs.rules.targets().crashing[call.node] && commands.iter().skip(1).any(is_lasting);
-        if !may_be_late || call.event == NodeEvent::Start {
-            return;
-        }
-
-        let stages = graphs.stages(call.node, commands, stored);
-        if stages.has_late_save() {
-            self.note(Pattern::LateSave);
-        }
-        if stages.has_late_fact() {
-            self.note(Pattern::LateFact);
         }
     }
 

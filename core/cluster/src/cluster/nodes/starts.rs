@@ -6,35 +6,20 @@
 //! | the crash comes | the system that has it |
 //! |---|---|
 //! | before the save | has another initial state, in which that node is down, and its announcement is in flight |
-//! | before the announcement | may lose that message while the node is down, and has saved nothing since |
+//! | before the announcement | may lose that message, if the node has taken no step before its crash |
 //!
-//! Most starts only send, so most checks need no second initial state.
+//! If the start saves first, the node is down with an empty disk in a further initial state. Most starts only send, so most checks need no second initial state.
 
 use quorate_system::system::Word;
 
 use super::NodeGraphs;
 use super::calls::Act;
-use super::event::{Crash, NodeEvent};
+use super::event::{CrashedStart, NodeEvent};
 use super::state::NodeState;
-use crate::cluster::rules::{Cost, CrashRules, Points};
+use crate::cluster::rules::{CrashRules, Points};
 
 /// Each of these initial states takes a search of its own.
 const STARTS_MAX: usize = 256;
-
-/// A crash within the first start of a node.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct CrashedStart {
-    pub(crate) node: usize,
-    /// Its place among the crashes within that start.
-    place: u32,
-    crash: Crash,
-}
-
-impl CrashedStart {
-    pub(crate) fn cost(self) -> Cost<'static> {
-        Cost { kind: self.crash.kind, number: self.crash.number, within: None }
-    }
-}
 
 /// The first starts of all nodes.
 #[derive(Clone, Copy)]

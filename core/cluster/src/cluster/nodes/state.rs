@@ -36,6 +36,9 @@ pub(crate) struct NodeState {
     pub(crate) timers: u32,
     /// The choices that are open.
     pub(crate) choices: u32,
+    /// Whether its first start has sent messages, and it has taken no step since. A crash may then have kept those back.
+    /// It is set only in a system that has such crashes.
+    pub(crate) has_only_started: bool,
 }
 
 /// Whether a node runs.
@@ -77,6 +80,7 @@ impl NodeState {
             boot: Boot::default(),
             timers: Lists::EMPTY,
             choices: Lists::EMPTY,
+            has_only_started: false,
         }
     }
 

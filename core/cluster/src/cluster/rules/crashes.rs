@@ -31,13 +31,20 @@ pub(crate) struct CrashRules {
     pub(crate) separates_facts: bool,
     /// Whether a node may crash before it has sent the messages of its first start.
     pub(crate) loses_first_sends: bool,
+    /// Whether no crash comes between a step's last save and the sends after it, even if a fact is between them.
+    pub(crate) keeps_last_sends: bool,
     /// Whether each message to a node that is down may be lost.
     pub(crate) loses_unheard: bool,
 }
 
 impl CrashRules {
-    const ATOMIC: Self =
-        Self { points: Points::None, separates_facts: false, loses_first_sends: false, loses_unheard: false };
+    pub(crate) const ATOMIC: Self = Self {
+        points: Points::None,
+        separates_facts: false,
+        loses_first_sends: false,
+        keeps_last_sends: false,
+        loses_unheard: false,
+    };
 
     pub(super) fn new(outline: &Outline, crashes: &Crashes, breadth: Breadth) -> Self {
         if !crashes.total.allows_any() {
@@ -64,6 +71,7 @@ impl CrashRules {
             points,
             separates_facts: !is_first && matches!(crashes.within_steps, WithinSteps::Unstated | WithinSteps::Messages),
             loses_first_sends: has_all && points == Points::Messages,
+            keeps_last_sends: outline.premises.has_reliable_links && crashes.within_steps == WithinSteps::Unstated,
             // Only a condition can tell what becomes of the messages to a node that stays down.
             loses_unheard: has_all && may_lose && (crashes.restart || outline.may_read_messages),
         }

@@ -19,7 +19,7 @@
 //! flights puts the copies of a message together, the oldest first.
 //!
 //! A *late* flight is a request that has outlived its connection. It has left its channel, so all of those are at the
-//! end of the list, and each of them is a head.
+//! end of the list. Several requests of one ordered connection form a channel of their own there. Any other is a head.
 
 use quorate_system::sort::Arrange;
 use smallvec::SmallVec;
@@ -52,10 +52,13 @@ const INDEFINITE: u8 = u8::MAX;
 
 /// The highest bit of a flight, which is set if it is late.
 const LATE: u32 = 1 << 31;
+/// The next bit, which is set if a late flight keeps its order with others.
+const LATE_IN_ORDER: u32 = 1 << 30;
+const LATENESS: u32 = LATE | LATE_IN_ORDER;
 
 /// The message of a flight.
 pub(crate) fn message_of(flight: u32) -> u32 {
-    (flight & !LATE) >> LEFT_BITS
+    (flight & !LATENESS) >> LEFT_BITS
 }
 
 /// Whether a flight has outlived its connection.
@@ -64,13 +67,18 @@ pub(crate) fn is_late(flight: u32) -> bool {
 }
 
 /// The same flight, once the notice of its connection has overtaken it.
-pub(crate) fn as_late(flight: u32) -> u32 {
-    flight | LATE
+pub(crate) fn as_late(flight: u32, order: Order) -> u32 {
+    flight | if order == Order::Kept { LATENESS } else { LATE }
+}
+
+/// Whether a flight is late, and keeps its order with the other such flights of its sender.
+pub(crate) fn is_late_in_order(flight: u32) -> bool {
+    flight & LATE_IN_ORDER != 0
 }
 
 /// The same flight with another number of its message.
 pub(crate) fn renumbered(flight: u32, message: u32) -> u32 {
-    with_message(message, left_of(flight)) | flight & LATE
+    with_message(message, left_of(flight)) | flight & LATENESS
 }
 
 /// The same flight with so much left.
@@ -86,9 +94,9 @@ pub(crate) fn left_of(flight: u32) -> u8 {
 /// A flight of a message with `left` ticks remaining.
 ///
 /// # Panics
-/// If a node has 2^23 or more distinct messages.
+/// If a node has 2^22 or more distinct messages.
 pub(crate) fn with_message(message: u32, left: u8) -> u32 {
-    assert!(message < LATE >> LEFT_BITS, "fewer than 2^23 distinct messages to one node");
+    assert!(message < LATE_IN_ORDER >> LEFT_BITS, "fewer than 2^22 distinct messages to one node");
     message << LEFT_BITS | u32::from(left)
 }
 
@@ -132,7 +140,12 @@ impl Channel {
     /// The channel of a flight. `channel` gives that of a message.
     #[inline]
     pub(crate) fn of(flight: u32, channel: impl Fn(u32) -> Self) -> Self {
-        if is_late(flight) { Self { sender: usize::MAX, order: Order::Any } } else { channel(message_of(flight)) }
+        let own = channel(message_of(flight));
+        match flight & LATENESS {
+            0 => own,
+            LATE => Self { sender: usize::MAX, order: Order::Any },
+            _ => Self { sender: usize::MAX - 1 - own.sender, ..own },
+        }
     }
 
     /// Whether two neighbours in an inbox may arrive in either order.
@@ -217,7 +230,7 @@ impl InboxRules {
     /// Adds a message that is sent now, and keeps the inbox canonical. `channel` gives the channel of a message.
     ///
     /// # Panics
-    /// If a node has 2^23 or more distinct messages.
+    /// If a node has 2^22 or more distinct messages.
     pub(crate) fn add(self, inbox: &mut Flights, message: u32, channel: impl Fn(u32) -> Channel) {
         let flight = with_message(message, self.first_left());
         match self.kind {
@@ -417,10 +430,16 @@ mod tests {
         let rules = rules(NetworkKind::Fifo);
         let [three, one, twelve] = [3, 1, 12].map(|message| with_message(message, 0));
 
-        let mut inbox = Flights::from(&*rules.in_order(vec![as_late(three), twelve, as_late(one), three], sender));
+        let [late_three, late_one] = [three, one].map(|flight| as_late(flight, Order::Any));
+        let mut inbox = Flights::from(&*rules.in_order(vec![late_three, twelve, late_one, three], sender));
         rules.add(&mut inbox, 1, sender);
-        assert_eq!(inbox[..], [three, one, twelve, as_late(one), as_late(three)]);
+        assert_eq!(inbox[..], [three, one, twelve, late_one, late_three]);
         assert_eq!(Vec::from_iter(rules.deliverable(&inbox, sender)), [0, 2, 3, 4]);
+
+        let [late_three, late_one] = [three, one].map(|flight| as_late(flight, Order::Kept));
+        let inbox = rules.in_order(vec![late_three, late_one, one], sender);
+        assert_eq!(inbox[..], [one, late_three, late_one]);
+        assert_eq!(Vec::from_iter(rules.deliverable(&inbox, sender)), [0, 1]);
     }
 
     /// Bounds 1 to 2: a message is ripe after one tick and due after two; of equal messages the oldest goes first.

@@ -35,8 +35,8 @@ pub(crate) use self::edition::{EditionRules, may_differ_from_next_edition};
 pub(crate) use self::faults::{Cost, Layout, Within};
 pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
 pub(crate) use self::inbox::{
-    Channel, Flights, Inbox, InboxRules, Order, as_late, copy_count, is_late, left_of, message_of, most_copies,
-    renumbered, with_message,
+    Channel, Flights, Inbox, InboxRules, Order, as_late, copy_count, is_late, is_late_in_order, left_of, message_of,
+    most_copies, renumbered, with_message,
 };
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;

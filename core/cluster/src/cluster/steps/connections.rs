@@ -143,7 +143,7 @@ impl<'a> Connections<'a> {
 
         let mut replaced = Vec::new();
         if channels.may_be_late(node, peer) {
-            rest.extend(self.words.late_requests(node, self.words.state_number(node, word), &overtaken));
+            rest.extend(self.words.late_requests(node, word, &overtaken));
         } else if channels.stranded_max(node, peer) > 0 {
             replaced.extend(overtaken.iter().flat_map(|flight| self.graphs.corrupted(node, message_of(*flight))));
         }

@@ -6,8 +6,8 @@
 //! | the message | can be lost |
 //! |---|---|
 //! | is on its way to a node that is down | if it is the next to arrive |
-//! | is a request that has outlived its connection | at any time |
-//! | is one of the [first sends](crate::cluster::nodes) of a node that is down | if it is the last that the node has sent |
+//! | is a request that has outlived its connection | unless another one must follow it |
+//! | is one of the [first sends](crate::cluster::nodes) of a node that has crashed before any step | if it is the last that the node has sent |
 //!
 //! A connection has its own rules for a crash, so the first and the last row are about other messages.
 
@@ -16,7 +16,7 @@ use quorate_system::system::Word;
 use super::moves::Delivery;
 use super::{Move, Steps};
 use crate::cluster::nodes::Starts;
-use crate::cluster::rules::{Order, is_late, message_of};
+use crate::cluster::rules::{Channel, Order, is_late, is_late_in_order, message_of};
 
 /// The kind of free loss that the flight at `place` may have, if any. Whether it has, can depend on its sender.
 pub(super) fn free_loss(steps: &Steps, node: usize, word: Word, place: usize, is_head: bool) -> Option<Delivery> {
@@ -26,7 +26,10 @@ pub(super) fn free_loss(steps: &Steps, node: usize, word: Word, place: usize, is
     let message = message_of(inbox[place]);
 
     if graphs.is_on_connection(node, message) {
-        return (is_head && is_late(inbox[place])).then_some(Delivery::Unheard);
+        let channel = |flight: &u32| Channel::of(*flight, |message| graphs.channel(node, message));
+        let is_last = inbox.get(place + 1).is_none_or(|next| channel(next) != channel(&inbox[place]));
+        let may_be_lost = if is_late_in_order(inbox[place]) { is_last } else { is_head && is_late(inbox[place]) };
+        return may_be_lost.then_some(Delivery::Unheard);
     }
     if is_head && crashes.loses_unheard && steps.words().state(node, word).is_down() {
         return Some(Delivery::Unheard);
@@ -52,7 +55,9 @@ pub(super) fn allows_free_loss(steps: &Steps, node: usize, step: &Move<'_>, stat
     let sender = steps.words().state(sent.from as usize, state[sent.from as usize]);
 
     if step.delivery == Delivery::Unsent {
-        return sender.is_down() && Starts(graphs).sends(sent.from as usize).contains(&(sent.message, sender.storage));
+        return sender.is_down()
+            && sender.has_only_started
+            && Starts(graphs).sends(sent.from as usize).contains(&(sent.message, sender.storage));
     }
 
     // One flight stands for all copies that its sender will retransmit, and a crash loses only some of those. A sender that

@@ -27,7 +27,7 @@ use super::free_losses::free_loss;
 use super::moves::{Delivery, Moves, corruption};
 use crate::behaviour::{Input, Kind, Mark};
 use crate::cluster::nodes::{Effect, NodeEvent, NodeState, Pace};
-use crate::cluster::rules::{Within, message_of};
+use crate::cluster::rules::{Within, is_late, message_of};
 use crate::cluster::words::{InboxAfter, Row};
 use crate::model::{InFlightAtCrash, NetworkKind};
 
@@ -204,7 +204,8 @@ impl Steps {
         let is_unlimited = self.rules().environment().loss.total.bound().is_none();
         let losable = heads.filter(|place| {
             let message = message_of(inbox[*place]);
-            let is_after_closing = graphs.is_notice(node, message) || graphs.is_stranded(node, message);
+            let is_after_closing =
+                is_late(inbox[*place]) || graphs.is_notice(node, message) || graphs.is_stranded(node, message);
             let is_free =
                 self.rules().has_all_steps() && free_loss(self, node, word, *place, true) == Some(Delivery::Unheard);
             !is_after_closing && !is_free && (is_unlimited || !graphs.is_excess(node, message))

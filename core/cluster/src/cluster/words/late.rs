@@ -15,9 +15,11 @@
 
 use std::sync::atomic::Ordering;
 
+use quorate_system::system::Word;
+
 use super::Words;
 use crate::cluster::nodes::NodeEvent;
-use crate::cluster::rules::{Order, as_late, is_late, message_of};
+use crate::cluster::rules::{Order, as_late, is_late, is_late_in_order, message_of};
 
 impl Words {
     /// Whether a flight can arrive at `node` in this state, as far as its connection is concerned.
@@ -26,22 +28,30 @@ impl Words {
         !is_late(flight) || self.is_outside_session(node, state, message_of(flight))
     }
 
-    /// What is left of these requests of one client, once its notice has overtaken them at `node` in this state.
-    pub(crate) fn late_requests(&self, node: usize, state: u32, overtaken: &[u32]) -> Vec<u32> {
+    /// What is left of these requests of one client, once its notice has overtaken them at `node` in this word.
+    pub(crate) fn late_requests(&self, node: usize, word: Word, overtaken: &[u32]) -> Vec<u32> {
+        let state = self.state_number(node, word);
+        let channel = self.graphs.channel(node, message_of(overtaken[0]));
+
         let mut late = Vec::new();
         for &flight in overtaken {
             if self.is_outside_session(node, state, message_of(flight)) {
-                late.push(as_late(flight));
+                late.push(flight);
                 continue;
             }
 
             // The requests behind it may rely on it, as those behind a `BEGIN` do.
             self.has_session_request.store(true, Ordering::Relaxed);
-            if self.graphs.channel(node, message_of(flight)).order == Order::Kept {
+            if channel.order == Order::Kept {
                 break;
             }
         }
-        late
+
+        // An inbox can keep the order for one closed connection of each client. The requests of a second one get every order.
+        let is_of_client = |flight: &u32| self.graphs.sender(node, message_of(*flight)) == channel.sender;
+        let is_second = self.inbox(node, word).iter().any(|flight| is_late_in_order(*flight) && is_of_client(flight));
+        let order = if late.len() > 1 && !is_second { channel.order } else { Order::Any };
+        late.into_iter().map(|flight| as_late(flight, order)).collect()
     }
 
     /// Whether a notice has overtaken a request that belongs to its session.

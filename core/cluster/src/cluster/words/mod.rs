@@ -179,22 +179,20 @@ impl Words {
         state
     }
 
-    /// Applies what a crash within the first start of a node does to messages. It has opened only the connections on which it
-    /// has sent something.
+    /// Applies what a crash within the first start of a node does to messages. Its connections close as in any crash.
     fn close_after_start(&self, node: usize, state: &mut [Word]) {
-        for &(peer, _) in &self.graphs.start(node).sends {
-            let peer = peer as usize;
-            if let Some(notice) = self.graphs.channels().notice(peer, node) {
-                state[peer] =
-                    self.with_flight(peer, state[peer], with_message(notice, self.rules().inbox().first_left()));
+        for peer in 0..self.rules().node_count() {
+            let notice = self.graphs.channels().notice(peer, node);
+            if let Some(notice) = notice.filter(|_| self.state(peer, state[peer]).is_up()) {
+                let flight = with_message(notice, self.rules().inbox().first_left());
+                state[peer] = self.with_flight(peer, state[peer], flight);
             }
         }
 
-        if self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost {
-            let inbox = self.inbox(node, state[node]).iter().copied();
-            let kept = inbox.filter(|flight| self.graphs.is_on_connection(node, message_of(*flight)));
-            state[node] = self.intern(node, self.state_number(node, state[node]), kept.collect());
-        }
+        let loses_all = self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
+        let inbox = self.inbox(node, state[node]).iter().copied();
+        let kept = inbox.filter(|flight| !loses_all && !self.graphs.is_on_connection(node, message_of(*flight)));
+        state[node] = self.intern(node, self.state_number(node, state[node]), kept.collect());
     }
 
     /// The messages and the options that the nodes have in all their words together. It reads only the new words.

@@ -226,8 +226,7 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     pub(crate) fn refuse_stray_return(&self) {
         if self.has_stray_return && !survey::is_running() {
             let reason = "a client returns an answer while it has no open call, so that answer cannot be checked; \
-                          record each call with `invoke`, and its answer only once. If the calls of two tasks \
-                          overlap, each task must record its own answer";
+                          record each call with `invoke`, and its answer only once";
             Refusal::new(reason).by_mistake().raise();
         }
     }

@@ -6,14 +6,14 @@
 
 use std::collections::BTreeSet;
 
-use super::nodes::{NodeGraphs, NodeState};
+use crate::cluster::nodes::{NodeGraphs, NodeState};
 
 /// What the nodes have done so far.
-pub(super) struct Activity<'a>(pub(super) &'a NodeGraphs);
+pub(crate) struct Activity<'a>(pub(crate) &'a NodeGraphs);
 
 impl Activity<'_> {
     /// The roles all of whose nodes are idle.
-    pub(super) fn idle_roles(&self) -> BTreeSet<&'static str> {
+    pub(crate) fn idle_roles(&self) -> BTreeSet<&'static str> {
         let members = &self.0.behaviour().outline().members;
         let mut roles = BTreeSet::from_iter(members.iter().map(|member| member.role));
         roles.retain(|role| (0..members.len()).all(|node| members[node].role != *role || self.is_idle(node)));
@@ -21,14 +21,14 @@ impl Activity<'_> {
     }
 
     /// Whether a node has always had the same state, timers and choices while it was up.
-    pub(super) fn has_one_running_state(&self, node: usize) -> bool {
+    pub(crate) fn has_one_running_state(&self, node: usize) -> bool {
         let running = self.states_of(node).filter(|state| state.is_up());
         let mut values = running.map(|state| (state.life, state.timers, state.choices));
         let first = values.next();
         values.all(|value| Some(value) == first)
     }
 
-    pub(super) fn has_saved(&self, node: usize) -> bool {
+    pub(crate) fn has_saved(&self, node: usize) -> bool {
         self.states_of(node).any(|state| state.storage.is_some())
     }
 
