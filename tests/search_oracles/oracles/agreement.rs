@@ -5,7 +5,7 @@ use std::hash::Hash;
 use indexmap::IndexSet;
 use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Finding, Path, Silent, StopReason};
-use quorate_core::model::{Environment, Protocol};
+use quorate_core::model::{Breadth, Environment, Protocol};
 use quorate_core::system::{
     Action, Explain, PropertyKind, PropertySet, Snapshot, Successor, Successors, TransitionSystem, Word,
 };
@@ -66,7 +66,12 @@ fn confirm_further<P: Protocol>(
     property_ix: usize,
 ) -> Result<(), String> {
     let path = finding.path.as_ref().ok_or("no path to the finding of a further search")?;
-    let reference = Reference::new(protocol, further.instantiated().ok_or("it is no cluster")?.environment());
+    let environment = further.instantiated().ok_or("it is no cluster")?.environment();
+    // The oracle of these steps is the interpreter in `tests/protocol_macro/naive`.
+    if environment.interpretation.breadth == Breadth::All || environment.interpretation.interrupted_starts != 0 {
+        return Ok(());
+    }
+    let reference = Reference::new(protocol, environment);
 
     // Steps can look alike, so the replay follows all that fit.
     let mut worlds = IndexSet::<_>::from_iter(reference.init_states());

@@ -157,7 +157,7 @@ impl<P: Protocol> Reference<P> {
             // Before the first effect, a crash takes only the message with it.
             let uses_up = matches!(step, Move::Deliver(it) | Move::Corrupt(it, _) if !world.network.has_arrived(it) && self.consumes(it));
             let has_point = effects.iter().any(|effect| all || matches!(effect, Effect::Save(_)));
-            if uses_up && has_point && !only_late && crashes.in_flight == InFlightAtCrash::Kept {
+            if uses_up && has_point && !only_late && crashes.in_flight != InFlightAtCrash::Lost {
                 for end in self.crashes_of(world, id, &world.nodes[usize::from(id)]) {
                     interruptions.push(Move::Interrupt(Box::new(step.clone()), vec![], Box::new(end)));
                 }
