@@ -5,12 +5,12 @@
 //! that detect duplicates.
 //!
 //! **Modelled.** A service that commits events, each with a row in its outbox, in one transaction; a relay, which
-//! publishes rows and marks them once they are acknowledged; a consumer, which records each event together with its effect;
-//! crashes of both at any moment. A crash may lose events and acknowledgements, so after the restart of either node the
-//! relay publishes all open rows again.
+//! publishes rows and then marks them; a consumer, which records each event together with its effect; crashes of both
+//! at any moment.
 //!
-//! **Not modelled.** A broker between the two. A timeout of the relay: if a message is lost without a crash (`loss = 1`),
-//! `no-lost-event` is violated. Several relays, which only add duplicates. Message order: this consumer needs none.
+//! **Not modelled.** The broker between the two: it keeps what was published until the consumer has it, so that no
+//! message is lost. If one is (`loss = 1`), `no-lost-event` is violated. Several relays, which only add duplicates.
+//! Message order: this consumer needs none.
 
 use quorate::model::{Node, Property};
 use quorate::short::Member;
@@ -21,8 +21,8 @@ quorate::protocol! {
     source "Bernstein and Newcomer, Principles of Transaction Processing (2009), chapter 4; Helland, Life beyond \
             Distributed Transactions (2007), https://www.cidrdb.org/cidr2007/papers/cidr07p15.pdf";
     modelled "events committed with their rows, a relay that publishes and marks, a consumer that detects duplicates, \
-              acknowledgements, crashes that lose messages";
-    left_out "a broker; timeouts of the relay; several relays, which only add duplicates; message order";
+              crashes between any two steps";
+    left_out "the broker, which loses nothing; several relays, which only add duplicates; message order";
 
     /// The bounds of the search.
     params {
@@ -56,15 +56,10 @@ quorate::protocol! {
     /// The consumer counts how often each event has taken effect.
     type Consumer = BTreeMap<usize, usize>;
 
-    /// The messages. An event is known by its number from 1.
-    enum Msg {
-        /// To the consumer.
-        Event(usize),
-        /// The consumer has recorded this event.
-        Ack(usize),
-        /// The consumer is back after a crash.
-        Restarted,
-    }
+    /// An event, by its number from 1.
+    struct Event(pub usize);
+    /// The only message.
+    type Msg = Event;
 
     /// The timers of the service.
     enum Timer {
@@ -87,9 +82,7 @@ quorate::protocol! {
 
     labels {
         message {
-            Msg::Event(number) => "event {number}",
-            Msg::Ack(number) => "has event {number}",
-            Msg::Restarted => "is back",
+            Event(number) => "event {number}",
         }
         timer {
             Timer::Request(number) => "gets request {number}",
@@ -99,6 +92,13 @@ quorate::protocol! {
         }
         action { Timer::Request(_) | Timer::Commit(_) | Timer::Publish(_) | Timer::Mark(_) }
     }
+
+    impl {
+        /// The broker keeps what was published.
+        fn assumes_reliable_links(&self) -> bool {
+            true
+        }
+    }
 }
 
 impl Role for Service {
@@ -107,18 +107,12 @@ impl Role for Service {
         if let Some(State::Service(rows)) = cx.saved() {
             self.clone_from(rows);
         }
-        if !cx.has(Deviation::NoOutbox) {
-            publish_open_rows(self, cx);
+        for (event, row) in self.iter() {
+            if *row == Row::Open && !cx.has(Deviation::NoOutbox) {
+                cx.set_timer(Timer::Publish(*event));
+            }
         }
         await_request(self.len() + 1, cx);
-    }
-
-    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        match msg {
-            Msg::Ack(event) if self.get(&event) == Some(&Row::Open) => cx.set_timer(Timer::Mark(event)),
-            Msg::Restarted => publish_open_rows(self, cx),
-            Msg::Ack(_) | Msg::Event(_) => {}
-        }
     }
 
     /// A step of the service: a crash may come between any two.
@@ -127,7 +121,7 @@ impl Role for Service {
         match timer {
             Timer::Request(event) => {
                 if cx.has(Deviation::PublishFirst) {
-                    cx.send(cx.consumer, Msg::Event(event));
+                    cx.send(cx.consumer, Event(event));
                 }
                 cx.set_timer(Timer::Commit(event));
             }
@@ -137,22 +131,16 @@ impl Role for Service {
                 await_request(event + 1, cx);
             }
             Timer::Publish(event) => {
+                cx.set_timer(Timer::Mark(event));
                 if marks_first {
-                    cx.set_timer(Timer::Mark(event));
                     write_row(self, event, Row::Published, cx);
                 } else {
-                    cx.send(cx.consumer, Msg::Event(event));
+                    cx.send(cx.consumer, Event(event));
                 }
             }
-            Timer::Mark(event) if marks_first => cx.send(cx.consumer, Msg::Event(event)),
+            Timer::Mark(event) if marks_first => cx.send(cx.consumer, Event(event)),
             Timer::Mark(event) => write_row(self, event, Row::Published, cx),
         }
-    }
-}
-
-fn publish_open_rows(rows: &Service, cx: &mut Cx) {
-    for (event, _) in rows.iter().filter(|(_, row)| **row == Row::Open) {
-        cx.set_timer(Timer::Publish(*event));
     }
 }
 
@@ -172,20 +160,15 @@ impl Role for Consumer {
         if let Some(State::Consumer(effects)) = cx.saved() {
             self.clone_from(effects);
         }
-        if cx.is_restart() {
-            cx.send(cx.service, Msg::Restarted);
-        }
     }
 
-    /// Applies an event and records it, atomically. It acknowledges a duplicate too.
-    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        let Msg::Event(event) = msg else { return };
+    /// Applies an event and records it, atomically.
+    fn on_msg(&mut self, Event(event): Event, cx: &mut Cx) {
         let count = self.entry(event).or_default();
         if *count == 0 || cx.has(Deviation::NoMemory) {
             *count += 1;
             cx.save(State::Consumer(self.clone()));
         }
-        cx.reply(Msg::Ack(event));
     }
 }
 

@@ -60,7 +60,7 @@ impl Role for Database {
             *status = Status::RolledBack;
         }
         self.await_begin(cx);
-        if cx.is_restart() {
+        if cx.is_restart() && cx.params.reconnects {
             cx.send(cx.reader, Msg::Restarted);
         }
     }

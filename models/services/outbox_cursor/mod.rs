@@ -60,6 +60,8 @@ quorate::protocol! {
         commit_within = 0 in 0..=20,
         /// How many ticks the repair `gap-timeout` waits. The reader polls in every tick.
         gap_timeout = 3 in 1..=20,
+        /// Whether the reader repeats its query when the database has crashed. Otherwise no crash may lose a message.
+        reconnects = false,
     }
 
     /// Mistakes of the reader or its query.
@@ -144,6 +146,12 @@ quorate::protocol! {
             Timer::GapTimeout => "stops waiting for a missing row",
         }
         action { Timer::Begin | Timer::Insert(_) | Timer::Commit(_) | Timer::Rollback(_) | Timer::Poll }
+    }
+
+    impl {
+        fn assumes_reliable_links(&self) -> bool {
+            !self.params.reconnects
+        }
     }
 }
 

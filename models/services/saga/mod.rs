@@ -78,6 +78,8 @@ quorate::protocol! {
         readers = 0 in 0..=2,
         /// Whether readers wait until a saga has ended.
         locks = false,
+        /// Whether a request is repeated when its service has crashed. Otherwise no crash may lose a message.
+        reconnects = false,
     }
 
     /// Mistakes of the orchestrator or a service.
@@ -188,6 +190,10 @@ quorate::protocol! {
     }
 
     impl {
+        fn assumes_reliable_links(&self) -> bool {
+            !self.params.reconnects
+        }
+
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             Hints::default().off_unless(params.readers > 0, &["isolation"], "-p readers=1")
         }

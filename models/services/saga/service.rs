@@ -59,7 +59,7 @@ impl Role for Service {
         if let Some(Saved::Service(saved)) = cx.saved() {
             self.clone_from(saved);
         }
-        if cx.is_restart() {
+        if cx.is_restart() && cx.params.reconnects {
             cx.send(cx.orchestrator, Msg::Restarted);
             if cx.index() == 0 {
                 cx.broadcast(cx.reader, Msg::Restarted);

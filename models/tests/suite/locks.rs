@@ -96,7 +96,8 @@ fn all_checks_of_a_column_have_the_same_conditions() {
         for (entry, check) in checks_of(column) {
             let name = format!("{}: {}", entry.card().name, check.name);
             let environment = &check.instance.environment;
-            assert_eq!(*environment, faults_of(column, entry.card().name, environment), "{name}");
+            let any_order = Environment { orders_only_connections: false, ..environment.clone() };
+            assert_eq!(any_order, faults_of(column, entry.card().name, environment), "{name}");
             assert_ne!(param(entry, &check, "clients").unwrap(), "1", "{name}");
             assert_ne!(param(entry, &check, "masters").as_deref(), Some("1"), "{name}");
             for switch in ["keys_end", "sessions_end", "leases_end"] {

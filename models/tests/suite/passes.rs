@@ -87,7 +87,7 @@ fn an_assumption_that_no_property_needs_is_not_blamed() {
 
 #[test]
 fn a_spared_role_whose_crash_does_no_harm_is_not_blamed() {
-    let last = "holds in every run, also with crashes of client\n";
+    let last = "holds in every run, also with crashes of client (1 more assumption)\n";
     assert_check("optimistic --crashes 1 --property no-lost-update", 0, &[last]);
     assert_check("optimistic --crashes 1,client,store --property no-lost-update", 0, &[]);
 }

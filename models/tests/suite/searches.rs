@@ -145,7 +145,11 @@ fn the_reduced_search_proves_progress_and_leaves_counterexamples_to_the_others()
     assert_check(raft, 0, &["holds"]);
     assert_check(&format!("{raft} -p terms=1 --deviation commit-min"), 3, &["it has no proof of progress"]);
 
-    let commit = "two-phase-commit --crashes 1 --property all-decide --search reduced";
+    // It has no proof for the messages that a crash loses.
+    assert_check("two-phase-commit --crashes 1 --property all-decide --search reduced", 3, &["leaves out all-decide"]);
+
+    let commit =
+        "two-phase-commit --crashes 1,in_flight=kept,within_steps=late-saves --property all-decide --search reduced";
     assert_check(commit, 0, &["holds"]);
     assert_check(&format!(r#"{commit} --fairness {{restarts="none"}}"#), 3, &["leaves out all-decide"]);
 }
@@ -233,7 +237,7 @@ fn the_reductions_decide_the_properties_of_the_commit_protocols() {
     for words in [
         "three-phase-commit --crashes 1 --property committable-valid --search reduced",
         "two-phase-commit --crashes 1 --property commit-after-restart --search reduced",
-        "two-phase-commit --crashes 1 --property all-decide --search commuting",
+        "two-phase-commit --crashes 1,in_flight=kept,within_steps=late-saves --property all-decide --search commuting",
     ] {
         assert_check(words, 0, &[]);
     }
@@ -247,7 +251,7 @@ fn a_spec_may_expect_less_of_a_reduction_than_it_decides() {
         [[check]]
         name = "a"
         search = "reduced"
-        faults = { crashes = 1 }
+        faults = { crashes = { total = 1, in_flight = "kept", within_steps = "late-saves" } }
         expect = { commit-after-restart = "undecided" }
     "#;
     std::fs::write(empty.0.join("a.toml"), spec).unwrap();
@@ -277,10 +281,7 @@ fn a_spec_names_its_search_and_cannot_lock_the_reduced_one() {
 fn a_short_liveness_bug_ends_the_search_early() {
     let check = report("early-liveness", BLOCKING);
     let property = &check["properties"][0];
-    assert_eq!(
-        (&property["verdict"], &property["steps"], &property["shortest"]),
-        (&"violated".into(), &7.into(), &Json::Null)
-    );
+    assert_eq!((&property["verdict"], &property["steps"]), (&"violated".into(), &7.into()));
     assert!(check["statistics"]["distinct"].as_u64().unwrap() < 100_000);
 }
 

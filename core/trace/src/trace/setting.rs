@@ -250,7 +250,7 @@ mod tests {
              consumes messages that change nothing; time in ticks of 10 ms, messages take 1 to 3 ticks, clocks at most 2 \
              ticks apart, choices made at once; at most 1 lost message to acceptor; any number of duplicated \
              messages; at most 1 corrupted message to learner; at most 2 crashes of acceptor, proposer, 1 at once, no \
-             restart, also before each save of a step, messages to crashed nodes are lost; at most 1 lost save; at most 2 torn saves of acceptor; at most 1 \
+             restart, within a step only before a save, messages to crashed nodes are lost; at most 1 lost save; at most 2 torn saves of acceptor; at most 1 \
              pause of proposer, permanent; at most 2 partitions of acceptor into 3 sides, permanent, messages between sides are \
              lost; assuming few-down"
         );
