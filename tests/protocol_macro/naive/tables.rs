@@ -11,7 +11,7 @@ pub const SERVER: usize = 1;
 pub const KIND_COUNT: usize = 5;
 
 /// What runs a handler.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Input {
     Start,
     /// The client learns that its connection has closed.
@@ -19,7 +19,7 @@ pub enum Input {
     Message(usize),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Effect {
     Save(usize),
     /// Sends the message of this kind.

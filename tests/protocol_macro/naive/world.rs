@@ -3,12 +3,12 @@
 //! Each effect of a handler is a step of its own, and a node can crash between any two steps. While it is down, any message to it
 //! may be lost. When a connection closes, the requests in flight may arrive at any later time, or never.
 
-use std::collections::{BTreeSet, HashSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use super::tables::{CLIENT, Effect, Input, Link, SERVER, Tables, code};
 
 /// How many faults a run may have.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Faults {
     pub crashes: u8,
     pub losses: u8,
@@ -29,7 +29,7 @@ pub struct Reached {
     pub at_rest: BTreeSet<Sight>,
 }
 
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Node {
     is_down: bool,
     saved: usize,
@@ -39,7 +39,7 @@ struct Node {
 }
 
 /// The connection between the client and the server, with what is left of the closed ones.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Connection {
     requests: VecDeque<usize>,
     /// What is on its way to the client: answers, and the notice that the connection has closed.
@@ -50,7 +50,7 @@ struct Connection {
     serves_closed: bool,
 }
 
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct World {
     nodes: [Node; 3],
     /// The kinds of the messages in flight outside of the connection, sorted.
@@ -66,7 +66,7 @@ pub fn explore(tables: Tables, faults: Faults) -> Reached {
     (0..3).for_each(|node| first.begin(tables, node, Input::Start));
 
     let mut reached = Reached::default();
-    let mut seen = HashSet::from([first.clone()]);
+    let mut seen = BTreeSet::from([first.clone()]);
     let mut open = vec![first];
     while let Some(world) = open.pop() {
         let steps = world.steps(tables);

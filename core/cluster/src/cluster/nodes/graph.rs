@@ -11,6 +11,9 @@ use super::event::Crash;
 use super::state::NodeStates;
 use crate::cluster::rules::Inbox;
 
+/// A message of a first start by its number in the behaviour, with the storage when it is sent.
+pub(crate) type FirstSend = (u32, Option<u32>);
+
 /// The states of one node, and the effects of events on them. They are added on first use, and read by all threads.
 #[derive(Debug, Default)]
 pub(super) struct NodeGraph {
@@ -35,8 +38,7 @@ pub(super) struct NodeGraph {
     pub(super) crashes: Interner<Box<[Crash]>>,
     /// (state, event) -> whether a crash may come before the first effect of the step.
     pub(super) interruptible: PairMemo,
-    /// The messages of its first start by their numbers in the behaviour, each with the storage when it is sent.
-    pub(super) first_sends: OnceLock<Box<[(u32, Option<u32>)]>>,
+    pub(super) first_sends: OnceLock<Box<[FirstSend]>>,
     /// (actor state of the sender, message) -> whether the sender retransmits it.
     pub(super) retransmitted: PairMemo,
     /// The messages ever sent to the node.

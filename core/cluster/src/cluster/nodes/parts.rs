@@ -86,7 +86,7 @@ impl Stages {
             match command {
                 Command::Send { to, message } => current.sends.push((*to, *message)),
                 Command::Record => {
-                    current.facts.push(Fact { send_count: current.sends.len(), recorded: current.recorded })
+                    current.facts.push(Fact { send_count: current.sends.len(), recorded: current.recorded });
                 }
                 _ => {}
             }

@@ -15,6 +15,7 @@ use quorate_system::system::Word;
 use super::NodeGraphs;
 use super::calls::Act;
 use super::event::{CrashedStart, NodeEvent};
+use super::graph::FirstSend;
 use super::state::NodeState;
 use crate::cluster::rules::{CrashRules, Points};
 
@@ -82,7 +83,7 @@ impl<'a> Starts<'a> {
     }
 
     /// The messages that a node sends in its first start, each with what it has saved by then.
-    pub(crate) fn sends(self, node: usize) -> &'a [(u32, Option<u32>)] {
+    pub(crate) fn sends(self, node: usize) -> &'a [FirstSend] {
         self.0.nodes[node].first_sends.get_or_init(|| {
             let call = self.0.call(node, &NodeState::down(None), NodeEvent::Start);
             // A node whose start fails has sent nothing.

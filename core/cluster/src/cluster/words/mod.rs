@@ -181,11 +181,11 @@ impl Words {
 
     /// Applies what a crash within the first start of a node does to messages. Its connections close as in any crash.
     fn close_after_start(&self, node: usize, state: &mut [Word]) {
-        for peer in 0..self.rules().node_count() {
+        for (peer, word) in state[..self.rules().node_count()].iter_mut().enumerate() {
             let notice = self.graphs.channels().notice(peer, node);
-            if let Some(notice) = notice.filter(|_| self.state(peer, state[peer]).is_up()) {
+            if let Some(notice) = notice.filter(|_| self.state(peer, *word).is_up()) {
                 let flight = with_message(notice, self.rules().inbox().first_left());
-                state[peer] = self.with_flight(peer, state[peer], flight);
+                *word = self.with_flight(peer, *word, flight);
             }
         }
 
