@@ -64,32 +64,26 @@ fn probes(tables: Tables, reached: &Reached) -> Vec<Sight> {
     [mixed.collect(), probes].concat()
 }
 
-/// Describes each probe on which a check differs from the interpreter. `stated` follows the budget of crashes.
-fn differences(language: Language, link: Link, faults: Faults, stated: &str) -> Vec<String> {
+/// Describes the first probe of a protocol on which a check differs from the interpreter. `stated` follows the budget of crashes.
+fn difference(language: Language, tables: Tables, faults: Faults, stated: &str) -> Option<String> {
     let options = format!("--loss {} --crashes {}{stated}", faults.losses, faults.crashes);
-    let mut differences = Vec::new();
+    let reached = explore(tables, faults);
+    let probes = probes(tables, &reached);
 
-    for seed in (first_seed() as usize..).take(by_effort(3, 8, 8 * multiple() as usize)) {
-        let tables = Tables { seed, link };
-        let reached = explore(tables, faults);
-        let probes = probes(tables, &reached);
+    let found = language(tables, &probes, &options);
+    assert_eq!(found.len(), probes.len());
 
-        let found = language(tables, &probes, &options);
-        assert_eq!(found.len(), probes.len());
-        for (probe, found) in probes.into_iter().zip(found) {
-            let expected = expected(&reached, probe);
-            if found != expected {
-                let source = in_python::source(tables, &[probe]);
-                differences.push(format!("{tables:?} {options}: {found:?}, and not {expected:?}, for\n{source}"));
-            }
-        }
-    }
-    differences
+    let (probe, found) = probes.into_iter().zip(found).find(|(probe, found)| *found != expected(&reached, *probe))?;
+    let source = in_python::source(tables, &[probe]);
+    Some(format!("{tables:?} {options}: {found:?}, and not {:?}, for\n{source}", expected(&reached, probe)))
 }
 
 fn assert_law(language: Language, link: Link, faults: Faults) {
-    let differences = differences(language, link, faults, "");
-    assert!(differences.is_empty(), "{} probes differ. The first: {}", differences.len(), differences[0]);
+    for seed in (first_seed() as usize..).take(by_effort(3, 8, 8 * multiple() as usize)) {
+        if let Some(difference) = difference(language, Tables { seed, link }, faults, "") {
+            panic!("{difference}");
+        }
+    }
 }
 
 #[test]
@@ -117,6 +111,7 @@ fn a_connection_in_python_does_what_a_real_one_does() {
 #[test]
 fn the_law_notices_each_kinder_crash() {
     for stated in [",in_flight=kept", ",within_steps=late-saves"] {
-        assert!(!differences(in_rust::check, Link::None, CRASH, stated).is_empty(), "{stated}");
+        let differs = |seed| difference(in_rust::check, Tables { seed, link: Link::None }, CRASH, stated).is_some();
+        assert!((0..30).any(differs), "{stated}");
     }
 }

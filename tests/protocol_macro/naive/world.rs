@@ -167,7 +167,11 @@ impl World {
 
             let Connection { requests, answers, .. } = &self.connection;
             let is_busy = !requests.is_empty() || answers.iter().any(|input| *input != Input::Closed);
-            next.extend(is_busy.then(|| paid.with(|world| world.connection.close())));
+            let reset = |world: &mut Self| {
+                world.connection.answers.clear();
+                world.connection.close();
+            };
+            next.extend(is_busy.then(|| paid.with(reset)));
         }
         next
     }

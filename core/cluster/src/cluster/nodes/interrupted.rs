@@ -58,7 +58,7 @@ impl NodeGraphs {
         let Act { after, commands } = self.handle(call);
         let stages = self.stages(call.node, &commands, after);
         let mut parts = stages.parts(rules, is_certain);
-        if is_start && (rules.separates_facts || rules.points == Points::Saves) {
+        if is_start && Starts(self).may_precede_first_effect() {
             parts.extend(stages.before_lasting_effect());
         }
 

@@ -34,6 +34,14 @@ impl<'a> Starts<'a> {
         CrashRules { points, ..real }
     }
 
+    /// Whether a crash may come before the save or the fact with which a start begins. The node then starts late, and misses
+    /// messages. With reliable links it would miss none, and in timed mode all nodes start at time 0.
+    pub(super) fn may_precede_first_effect(self) -> bool {
+        let rules = self.crash_rules();
+        let has_point = rules.separates_facts || rules.points == Points::Saves;
+        has_point && !rules.keeps_last_sends && self.0.rules.environment().timing().is_none()
+    }
+
     /// The event with which a node begins in this system.
     pub(super) fn event(self, node: usize) -> NodeEvent {
         let crashed = self.crashes().iter().find(|it| it.node == node);
