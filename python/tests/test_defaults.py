@@ -179,7 +179,7 @@ class LostMessages(Case):
         explorer = Explorer(self, "model.py")
         start = explorer.start()
         steps = explorer.get("options", code=start)["possible"]
-        (within,) = (it for it in steps if "before the end" in it["text"])
+        (within,) = (it for it in steps if "during deliver" in it["text"])
 
         status = explorer.search(explorer.get("run", code=start, at=0, take=within["index"])["code"], 1)
         self.assertEqual(status["headline"]["tone"], "bad", status)

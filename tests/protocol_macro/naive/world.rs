@@ -63,7 +63,14 @@ struct World {
 /// Visits all states.
 pub fn explore(tables: Tables, faults: Faults) -> Reached {
     let mut first = World { faults, ..World::default() };
-    (0..3).for_each(|node| first.begin(tables, node, Input::Start));
+    for node in 0..3 {
+        first.begin(tables, node, Input::Start);
+
+        // A run begins when each node has left its first trace on its disk or in the history.
+        if let Some(Effect::Save(_) | Effect::Record(_)) = first.nodes[node].effects.front() {
+            first.perform(tables, node);
+        }
+    }
 
     let mut reached = Reached::default();
     let mut seen = BTreeSet::from([first.clone()]);

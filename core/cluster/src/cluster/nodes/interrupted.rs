@@ -45,8 +45,7 @@ impl NodeGraphs {
 
     /// The ways to crash within a step: after each part of it, each crash that is possible with the saves of that part.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
-        let is_start = call.event == NodeEvent::Start;
-        let rules = if is_start { Starts(self).crash_rules() } else { self.rules.crashes() };
+        let rules = if call.event == NodeEvent::Start { Starts(self).crash_rules() } else { self.rules.crashes() };
 
         // Unless the check asks for these crashes, a message that is kept back counts as sent and lost. So no observer can
         // tell it from a delayed one. On a connection, the notice of the crash loses it anyway.
@@ -56,11 +55,7 @@ impl NodeGraphs {
 
         // No command has been applied, so `after` still has the old storage.
         let Act { after, commands } = self.handle(call);
-        let stages = self.stages(call.node, &commands, after);
-        let mut parts = stages.parts(rules, is_certain);
-        if is_start && Starts(self).may_precede_first_effect() {
-            parts.extend(stages.before_lasting_effect());
-        }
+        let parts = self.stages(call.node, &commands, after).parts(rules, is_certain);
 
         let mut interruptions = Vec::new();
         for Part { stored, sent, issued, recorded, has_saved_all } in parts {
@@ -77,7 +72,7 @@ impl NodeGraphs {
                     down.unsynced != call.before.unsynced && !self.lists.unsynced(&down).is_empty();
                 // A crash before the step would do the same.
                 let is_nothing = sent.is_empty() && down.storage == call.before.storage && !has_other_unsynced;
-                if !is_nothing || recorded > 0 || is_start && stored == after {
+                if !is_nothing || recorded > 0 {
                     interruptions.push(Interruption {
                         at_crash,
                         sent: sent.clone(),

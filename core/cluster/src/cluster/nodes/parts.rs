@@ -26,7 +26,7 @@ use crate::cluster::rules::{CrashRules, Points};
 /// Limit on the subsets of the messages sent after one save.
 const CHOICES_MAX: usize = 1 << 12;
 
-/// A proper subset of the effects of a step.
+/// A non-empty proper subset of the effects of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     /// The node with the saves and syncs of this part.
@@ -117,16 +117,6 @@ impl Stages {
             [only] => only.facts.len() > 1 || only.facts.first().is_some_and(|fact| fact.send_count > 0),
             all => all.iter().any(|stage| !stage.facts.is_empty()),
         }
-    }
-
-    /// The part without any effect, if the first effect is a save or a fact. Before a first start there is no ordinary crash.
-    pub(super) fn before_lasting_effect(&self) -> Option<Part> {
-        let first = &self.0[0];
-        let send_count = first.facts.first().map_or(first.sends.len(), |fact| fact.send_count);
-        let is_lasting = send_count == 0 && (self.0.len() > 1 || !first.facts.is_empty());
-
-        let (sent, issued) = (Vec::new(), Vec::new());
-        is_lasting.then_some(Part { stored: first.stored, sent, issued, recorded: 0, has_saved_all: false })
     }
 
     /// Each message, with the node as it is stored when that is sent.

@@ -8,7 +8,7 @@
 //! | before the save | has another initial state, in which that node is down, and its announcement is in flight |
 //! | before the announcement | may lose that message, if the node has taken no step before its crash |
 //!
-//! If the start saves first, the node is down with an empty disk in a further initial state. Most starts only send, so most checks need no second initial state.
+//! Every node has begun, so no crash comes before a save or a fact that is the first effect. Most starts only send, so most checks need no second initial state.
 
 use quorate_system::system::Word;
 
@@ -32,14 +32,6 @@ impl<'a> Starts<'a> {
         let real = self.0.rules.real_crashes();
         let points = if real.points == Points::Messages { Points::LateSaves } else { real.points };
         CrashRules { points, ..real }
-    }
-
-    /// Whether a crash may come before the save or the fact with which a start begins. The node then starts late, and misses
-    /// messages. With reliable links it would miss none, and in timed mode all nodes start at time 0.
-    pub(super) fn may_precede_first_effect(self) -> bool {
-        let rules = self.crash_rules();
-        let has_point = rules.separates_facts || rules.points == Points::Saves;
-        has_point && !rules.keeps_last_sends && self.0.rules.environment().timing().is_none()
     }
 
     /// The event with which a node begins in this system.
