@@ -123,6 +123,7 @@ mod tests {
         let folder = scratch.path().join("demo");
         let text = std::fs::read_to_string(folder.join(file)).unwrap_or_default();
         assert!(text.contains(old), "{text}");
+        std::fs::create_dir_all(folder.join(".cargo")).unwrap();
         std::fs::write(folder.join(file), text.replacen(old, new, 1)).unwrap();
         Recipe::of_package(&Package::around(&folder).unwrap(), &Variables::new(), "host")
     }

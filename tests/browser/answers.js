@@ -63,7 +63,8 @@ export default {
     await s.expect(".standing", "1 of 2 proved; open: hears");
     await s.click(".searching button", "Stop");
     await s.expect(".properties .warned .word", "undecided");
-    assert.deepEqual(await s.texts(".properties .sign, .properties .name"), ["✓", "typed", "⚠", "hears"]);
+    // Stop also ends the test whether `typed` can fail, so its proof has a warning.
+    assert.deepEqual(await s.texts(".properties .name, .properties .word"), ["typed", "holds", "hears", "undecided"]);
   },
 
   async "Compare leads with the difference, and the page says when the server has stopped"(s) {

@@ -14,14 +14,15 @@ fn home_with_crate(subfolder: &str) -> Home {
     home
 }
 
-#[test]
-fn the_crate_of_new_meets_its_spec() {
-    home_with_crate("0.9/my-design").run("cd mine && quorate check", 0, "as expected");
-}
+/// The crate of `new` repeats no request, and the release that wrote its spec had no crash that loses one.
+const ONE_LOST_REQUEST: &str = "3 as expected, 1 FAILED";
 
 #[test]
-fn the_crate_of_new_from_0_10_meets_its_spec() {
-    home_with_crate("0.10/my-design").run("cd mine && quorate check", 0, "as expected");
+fn the_crate_of_new_fails_only_by_a_lost_request() {
+    for subfolder in ["0.9/my-design", "0.10/my-design"] {
+        let printed = home_with_crate(subfolder).run("cd mine && quorate check", 1, ONE_LOST_REQUEST);
+        assert!(printed.contains("server crashes at step 1, `Read` to server is lost"), "{printed}");
+    }
 }
 
 #[test]
@@ -43,7 +44,7 @@ fn the_runs_and_the_checkpoint_of_stores_in_a_role_open() {
 
     // A search from the start would end after one step.
     let resume = "quorate check spec.toml --name etcd-answer --resume saved";
-    home.run(&format!("{resume} --max-depth 1"), 3, "no violation in the first 4 steps");
+    home.run(&format!("{resume} --max-depth 1"), 3, "the first 162 states");
     home.run(resume, 0, "1 as expected");
 }
 
@@ -77,7 +78,7 @@ mod nightly {
     #[ignore = "cargo compiles the engine"]
     fn cargo_builds_a_crate_of_0_10_whose_run_prints_the_lines_of_the_changelog() {
         let home = home_with_crate("0.10/my-design");
-        let printed = home.run(&format!("cd mine && '{}' run --release -- check", env!("CARGO")), 0, "as expected");
+        let printed = home.run(&format!("cd mine && '{}' run --release -- check", env!("CARGO")), 1, ONE_LOST_REQUEST);
 
         let lines = Vec::from_iter(printed.lines().map(str::trim).filter(|line| line.contains("opt-level = 2")));
         assert_eq!(lines.len(), quorate_core::SEARCH_OPT_LEVELS.len(), "{printed}");

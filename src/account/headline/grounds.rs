@@ -10,7 +10,7 @@
 //! [`Weight`] has the order in which the assumptions get that place. Each consequence is the result of a trial, or of a
 //! command that the tests of the library run.
 
-use quorate_core::cluster::Entry;
+use quorate_core::cluster::{Entry, RELIABLE_LINKS};
 use quorate_core::system::Caveat;
 
 use crate::account::caveat::ReportedCaveat;
@@ -192,7 +192,7 @@ fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence, roles: Opt
         }
         Consequence::Unknown => (Weight::MayCureFault, "; not decided without that".to_owned()),
         Consequence::AllHold => {
-            let clause = match roles.filter(|_| caveat.kind == Kind::Assumes) {
+            let clause = match roles.filter(|_| caveat.kind == Kind::Assumes && caveat.text != RELIABLE_LINKS) {
                 // That premise is a negation, such as "no store crashes".
                 Some(roles) => format!(", also with crashes of {}", roles.spared.join(" or ")),
                 None => format!(", whether or not {}", caveat.text),

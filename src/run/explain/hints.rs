@@ -1,6 +1,6 @@
 //! Applies the [hints](crate::model::Hints) of a protocol to a check.
 
-use quorate_core::cluster::Entry;
+use quorate_core::cluster::{Entry, RELIABLE_LINKS};
 use quorate_core::engine::Verdict;
 use quorate_core::model::{Caution, Environment, Hints};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
@@ -112,7 +112,6 @@ fn with_all_crashing(check: &CheckRequest, entry: &dyn Entry) -> Option<(String,
 /// If a proof of progress rests on the reliable links of its protocol: that premise, and the check without it.
 #[cfg(feature = "commands")]
 fn with_lossy_crashes(checked: &CheckResult, entry: &dyn Entry) -> Option<(String, CheckRequest)> {
-    use quorate_core::cluster::RELIABLE_LINKS;
     use quorate_core::model::{InFlightAtCrash, WithinSteps};
 
     checked.outcome()?.caveats.iter().find(|caveat| caveat.text == RELIABLE_LINKS)?;
@@ -233,7 +232,9 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
     }
 
     if let Some((premise, unspared)) = with_all_crashing(check, entry) {
-        outcome.caveats.push(Caveat::new(Kind::Assumes, premise).with_command(command_of(&unspared, entry)));
+        // A result names the first premise that matters. A spared role can hide more than a lost message does.
+        let place = outcome.caveats.iter().position(|it| it.text == RELIABLE_LINKS).unwrap_or(outcome.caveats.len());
+        outcome.caveats.insert(place, Caveat::new(Kind::Assumes, premise).with_command(command_of(&unspared, entry)));
     }
     if check.place.is_none() && CrashRoles::of(check, entry).is_some_and(|roles| roles.are_all_spared()) {
         let text = "recovery from a crash. This protocol does not model crashes, so a violation may show only that";
