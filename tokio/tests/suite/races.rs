@@ -81,8 +81,9 @@ macro_rules! cases {
     };
 }
 
+/// Some of these programs do everything in their start, so their model takes no step.
 fn check<const TIME_PASSES: bool, const RACES: bool>(case: Case, args: &str) -> Report {
-    Report::of(entry::<Races<TIME_PASSES, RACES>>(), &format!("-p case={} {args}", case as usize))
+    Report::of(entry::<Races<TIME_PASSES, RACES>>(), &format!("-p case={} --allow not-tested {args}", case as usize))
 }
 
 cases! { cx;
