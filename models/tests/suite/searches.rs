@@ -282,6 +282,8 @@ fn a_short_liveness_bug_ends_the_search_early() {
     let check = report("early-liveness", BLOCKING);
     let property = &check["properties"][0];
     assert_eq!((&property["verdict"], &property["steps"]), (&"violated".into(), &7.into()));
+    // A run in which the crash loses a message may be shorter, and the search has ended before it tried those.
+    assert_eq!(property["shortest"], false);
     assert!(check["statistics"]["distinct"].as_u64().unwrap() < 100_000);
 }
 

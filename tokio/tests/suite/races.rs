@@ -81,9 +81,22 @@ macro_rules! cases {
     };
 }
 
-/// Some of these programs do everything in their start, so their model takes no step.
 fn check<const TIME_PASSES: bool, const RACES: bool>(case: Case, args: &str) -> Report {
-    Report::of(entry::<Races<TIME_PASSES, RACES>>(), &format!("-p case={} --allow not-tested {args}", case as usize))
+    // These programs do everything in their start, so their model takes no step.
+    let has_no_step = matches!(
+        case,
+        Case::a_program_that_does_nothing_omits_nothing
+            | Case::a_task_that_must_yield_does_not_miss_a_ready_value
+            | Case::a_race_of_parallel_tasks_is_named
+            | Case::a_rare_random_branch_is_named
+            | Case::a_thread_is_named
+            | Case::a_blocking_socket_is_named
+            | Case::a_wait_for_a_thread_gets_a_note
+            | Case::an_endless_loop_gets_a_note
+    );
+    let allowed = if has_no_step { "--allow not-tested" } else { "" };
+
+    Report::of(entry::<Races<TIME_PASSES, RACES>>(), &format!("-p case={} {allowed} {args}", case as usize))
 }
 
 cases! { cx;
