@@ -20,7 +20,7 @@ const CLOCKS: [&str; 4] = ["SystemTime", "Instant", "Utc", "Local"];
 const MODEL_TRAITS: [&str; 6] = ["Role", "Actor", "Protocol", "Model", "History", "Sequential"];
 /// The words that are followed by the name of their item.
 const KEYWORDS: [&str; 8] = ["fn", "struct", "enum", "trait", "type", "macro_rules", "static", "const"];
-/// The word for empty parentheses, which tells a call from a field.
+/// The word for empty parentheses, which distinguishes a call from a field.
 const NO_ARGUMENTS: &str = "()";
 
 /// A function, a type, a constant or a macro.

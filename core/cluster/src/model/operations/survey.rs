@@ -54,7 +54,7 @@ impl Survey {
     fn add(&mut self, hash: u64, is_answered: bool, operation: &dyn Fn() -> Value) {
         *self.has_answer.get_or_insert_default() |= is_answered;
 
-        // An operation without a name, such as a number, is not told from the others.
+        // An operation without a name, such as a number, gets no entry of its own.
         if self.seen.insert((hash, is_answered))
             && let Value::Variant { name, .. } | Value::Record { name, .. } = operation()
             && !name.is_empty()
@@ -64,7 +64,7 @@ impl Survey {
     }
 }
 
-/// Tells the checker that the running condition judges so many answers of calls.
+/// Reports to the checker how many answers of calls the running condition judges.
 ///
 /// A property whose condition calls this, and never with more than 0, is *not tested*.
 /// [`Operations`](super::Operations) does that by itself. A condition that checks linearizability in another way should
