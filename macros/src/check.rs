@@ -6,9 +6,9 @@ use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Error, Expr, ExprLit, Ident, Lit, RangeLimits, Type, parse_quote};
 
-use crate::defaults;
 use crate::reads::Words;
 use crate::syntax::{ARGUMENTS, Declaration, Param, Property, RoleBody, Setup, hint, item_fields, item_ident};
+use crate::{defaults, stores};
 
 /// Types that cannot be part of a state, the type to use, and the reason.
 const UNFIT: [(&str, &str, &str); 4] = [
@@ -27,6 +27,7 @@ pub(crate) fn repair(declaration: &mut Declaration) -> Vec<Error> {
     declaration.params.here().iter_mut().for_each(|param| bounds(param, &mut report));
     roles(declaration, &mut report);
     storage(declaration, &mut report);
+    stores::add_variants(declaration, &mut report);
     types(declaration, &mut report);
     names(declaration, &mut report);
     mistakes

@@ -10,6 +10,7 @@ use syn::{
     parenthesized, parse_quote, token,
 };
 
+use crate::stores;
 use crate::syntax::{
     Connection, Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, Timed,
     hint,
@@ -317,12 +318,16 @@ fn role(input: ParseStream<'_>, attrs: Vec<Attribute>) -> Result<Role> {
     } else {
         (input.parse()?, None)
     };
+    if let Some(store) = stores::named_by(&ty, input)? {
+        return stores::role(input, attrs, ident, store, count);
+    }
+
     let name = if let Type::Path(path) = &ty { path.path.get_ident().cloned() } else { None };
     if take_word(input, "from") {
         let advice = "expected a plain name: import the type, or give it an alias as in `type Store = Vec<u8>;`";
         let name = name.ok_or_else(|| Error::new_spanned(&ty, advice))?;
         let body = RoleBody::State(name, Vec::new());
-        return Ok(Role { attrs, ident, ty, count, body, first_state: Some(ended(input)?) });
+        return Ok(Role { attrs, ident, ty, count, body, first_state: Some(ended(input)?), store: None });
     }
 
     let body = match (assigned(input)?, name) {
@@ -331,7 +336,7 @@ fn role(input: ParseStream<'_>, attrs: Vec<Attribute>) -> Result<Role> {
         (None, Some(name)) => RoleBody::State(name, list(input, field)?),
         (None, None) => return Err(Error::new_spanned(ty, "expected the name of a new struct")),
     };
-    Ok(Role { attrs, ident, ty, count, body, first_state: None })
+    Ok(Role { attrs, ident, ty, count, body, first_state: None, store: None })
 }
 
 /// A role that names the type of an earlier role gets its fields, and its first state unless it has its own.

@@ -93,6 +93,8 @@ pub(crate) struct Role {
     pub(crate) body: RoleBody,
     /// The first state, if the user declares the role's type. The macro then knows none of its fields.
     pub(crate) first_state: Option<Expr>,
+    /// For a ready-made store: the name of its type in the module `stores`.
+    pub(crate) store: Option<Ident>,
 }
 
 pub(crate) enum RoleBody {
@@ -176,6 +178,11 @@ impl Declaration {
     pub(crate) fn guessed_symmetric(&self) -> impl Iterator<Item = &Role> {
         let is_open = self.symmetric.is_empty() && !self.is_asymmetric && self.actor().is_none();
         self.roles().filter(move |role| role.count.is_some() && is_open)
+    }
+
+    /// Whether a role is a ready-made store.
+    pub(crate) fn has_stores(&self) -> bool {
+        self.roles().any(|role| role.store.is_some())
     }
 
     /// The type of the actors, if they are written by hand.

@@ -46,7 +46,7 @@ impl<D: Serialize> Serialize for zookeeper::FromEnsemble<D> {
 }
 
 /// A state, and the method that describes its changes.
-struct Snapshot<T>(T, fn(&T, &T) -> String);
+pub(crate) struct Snapshot<T>(pub(crate) T, pub(crate) fn(&T, &T) -> String);
 
 impl<T: 'static> Changes for Snapshot<T> {
     fn since(&self, before: &dyn Any) -> String {
@@ -103,7 +103,7 @@ struct ShownSession<Lock, Write> {
 }
 
 /// A database in the explorer: its committed rows, its advisory locks, and its open transactions.
-fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Error> {
     let mut map = to.serialize_map(None)?;
     for (table, row) in database.committed() {
         map.serialize_entry(&(table, row.key()), &row.columns().collect::<BTreeMap<_, _>>())?;
@@ -186,6 +186,7 @@ impl<C: Serialize> Serialize for Answer<C> {
             Reply::Head(found) => Reply::Head(meta(found)),
             Reply::Listed(all) => Reply::Listed(all.iter().map(|(key, found)| (key.clone(), meta(found))).collect()),
             Reply::Stored(new) => Reply::Stored(tag(new)),
+            Reply::Keys(keys) => Reply::Keys(keys.clone()),
             Reply::Deleted => Reply::Deleted,
             Reply::NotFound => Reply::NotFound,
             Reply::Conflict => Reply::Conflict,

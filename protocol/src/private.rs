@@ -3,7 +3,7 @@
 /// For the code that `protocol!` generates.
 pub mod macros {
     pub use quorate_cluster::adapted;
-    pub use quorate_cluster::model::StepCondition;
+    pub use quorate_cluster::model::{StepCondition, StoreRoles};
     pub use quorate_system::system::{PropertyCard, PropertyKind};
 
     pub use crate::short::generated::*;
@@ -11,8 +11,10 @@ pub mod macros {
 
 /// For the crate `quorate-stores`.
 pub mod stores {
-    pub use quorate_cluster::model::{FOREVER_MS, is_node_paused};
+    pub use quorate_cluster::model::{Breadth, FOREVER_MS, StoreConnection, StoreRoles, is_node_paused};
+    pub use quorate_system::system::caveats::{Certainty, Kind as CaveatKind};
     pub use quorate_system::system::words::{Changes, serialize_store, serialize_text};
+    pub use quorate_system::system::{Caveat, Mark};
 
-    pub use crate::short::generated::Roles;
+    pub use crate::short::generated::{Input, Roles};
 }

@@ -34,9 +34,7 @@ class UniqueToken(tuple):  # type: ignore[type-arg]
         return f"{self.node}{self._count()}"
 
     def __str__(self) -> str:
-        return (
-            repr(self) if settings.has_former_orders() else token_texts.text("", self.node._name, self._count() + ">")
-        )
+        return token_texts.text("", self.node._name, self._count() + ">")
 
     def __lt__(self, other: Any) -> bool:
         refuse("unique tokens have no order, like random values; use a counter of a store, or `sorted(key=str)`")
@@ -96,7 +94,7 @@ def unique_token(*, ordered: bool = False) -> UniqueToken:
 def offer_ranks(node: Any, loop: Any) -> bool:
     """Lets a node that starts choose the ranks of its tokens. Returns whether it has a choice."""
     is_wanted = settings.has_tokens and (mentions.compares_texts or "ordered" in mentions.keywords)
-    if not is_wanted or loop.restarts or settings.has_former_orders():
+    if not is_wanted or loop.restarts:
         return False
     makers = [it for it in context.nodes if "unique_token" in mentions.names_in(it._role)]
     if node.me not in makers or len(makers) > _RANKS_MAX:

@@ -114,7 +114,15 @@ def main():
     os.dup2(2, 1)
     sys.stdout = sys.stderr
     library = requests.readline()
-    sources = dict(json.loads(library.decode("utf-8")))
+    modules = json.loads(library.decode("utf-8"))
+    cache = cache_folder()
+    # The library of a release is compressed. Its modules have the names of today's, so it gets a cache of its own.
+    if isinstance(modules, str):
+        import gzip
+
+        modules = json.loads(gzip.decompress(bytes.fromhex(modules)))
+        cache = cache and os.path.join(cache, "released")
+    sources = dict(modules)
     if sys.version_info < (3, 10):  # noqa: UP036
         error = "it needs Python 3.10 or newer, and " + sys.executable + " is older; name another in QUORATE_PYTHON"
         answers.write((json.dumps({"error": error}) + "\n").encode())
@@ -124,7 +132,6 @@ def main():
     from importlib.machinery import ModuleSpec
     from importlib.util import source_hash
 
-    cache = cache_folder()
     library_hash = source_hash(library).hex()
 
     class Library:

@@ -53,6 +53,8 @@ class Settings:
         self.pools: set[tuple[str, str]] = set()
         self.connections_for_faults: set[tuple[str, str]] = set()
         """The connections of stores that exist only because a fault can close them."""
+        self.has_unordered_answers = False
+        """Whether a store answers with lists in any order."""
 
     def network(self) -> str:
         return str(chosen.get("network") or declared.get("network", "unordered"))
@@ -64,36 +66,36 @@ class Settings:
     def is_timed(self) -> bool:
         return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
 
-    def has_former_orders(self) -> bool:
-        """Whether answers, exceptions and actions are as in version 0.9, for the files that it has written."""
-        return chosen.get("edition") is not None
-
-    def has_former_calls(self) -> bool:
-        """Whether reads and sessions are named as in version 0.5, for the files that it has written."""
-        return chosen.get("edition") not in (None, "former-orders", "former-sessions", "former-deadlines")
-
-    def has_former_names(self) -> bool:
-        """Whether tasks, calls and sessions are numbered as in version 0.4, for the files that it has written."""
-        return chosen.get("edition") in ("former-names", "former-rules")
-
-    def has_former_rules(self) -> bool:
-        """Whether the search only counts the states of version 0.4, for a lock. It gives no verdict."""
-        return bool(chosen.get("edition") == "former-rules")
-
     def may_copy(self, one: Any, other: Any) -> bool:
         """Whether a message between two nodes may arrive twice."""
         is_exact = self.is_connected(one, other) and _pair(one, other) not in self.connections_for_faults
         return bool(chosen.get("duplicates") or self.network() == "duplicating") and not is_exact
 
     def resets(self) -> int:
-        """How often a fault can close the connection to a store. Version 0.9 has only the declared connections."""
-        return 0 if self.has_former_orders() else chosen.get("resets", 0)
+        """How often a fault can close the connection to a store."""
+        return int(chosen.get("resets", 0))
 
     def has_partitions(self) -> bool:
         return bool(chosen.get("partitions"))
 
     def may_crash_store(self) -> bool:
         return bool(chosen.get("server_crashes"))
+
+    def paused_nodes(self) -> list[Any]:
+        """The nodes that the check can pause. It is known only to a model with a store that depends on it."""
+        if not chosen.get("pauses"):
+            return []
+        roles = [role["name"] for role in declared["roles"] if role["count"]]
+        return [node for node in context.nodes if roles.index(node._role_name) not in chosen["pauses"]["spared"]]
+
+    def of_stores(self) -> tuple[Any, ...]:
+        """What a store knows of the check, as the fields of `Setting` in Rust."""
+        clients = tuple(node for node in context.nodes if not node._role._is_store)
+        stated = chosen.get("pauses") or {}
+        pauses = stated.get("total", 0), tuple(self.paused_nodes()), stated.get("longest_ms")
+        delay_ms = self.delay_ms if self.is_timed() else None
+        late = min(self.late, _STRANDED_MAX)
+        return clients, self.is_timed(), delay_ms, self.may_crash_store(), pauses, late, bool(chosen.get("all_races"))
 
     def is_pool(self, one: Any, other: Any) -> bool:
         return _pair(one, other) in self.pools
@@ -234,9 +236,6 @@ def _may_get_old_answers(role_name: str) -> bool:
     A store forgets the calls of a connection that has closed. ZooKeeper keeps its sessions, and a task of any other
     node may answer on the next connection.
     """
-    if settings.has_former_orders():
-        return True
-
     caller = next(node for node in context.nodes if node._role_name == role_name)
     for node in context.nodes:
         role = node._role
@@ -253,10 +252,9 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
     if len(stores) == 1 and pair[0] != pair[1]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
-        if not settings.has_former_orders():
-            connection["strands"] = min(settings.late + 1, _STRANDED_MAX)
-            connection["duplicates"] = pair in settings.connections_for_faults
-    elif not stores and pair[0] != pair[1] and not settings.has_former_rules():
+        connection["strands"] = min(settings.late + 1, _STRANDED_MAX)
+        connection["duplicates"] = pair in settings.connections_for_faults
+    elif not stores and pair[0] != pair[1]:
         called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]
         if called:
             connection["server"] = called[0] if len(called) == 1 else settings.servers[pair]
@@ -314,7 +312,7 @@ def _connect_stores(stores: list[Any]) -> None:
             settings.connections_for_faults |= pairs - settings.connections
             settings.connections |= pairs
 
-        if settings.network() == "fifo" and not store._role._is_ordered and not settings.has_former_orders():
+        if settings.network() == "fifo" and not store._role._is_ordered:
             settings.pools |= pairs
 
 
@@ -326,6 +324,8 @@ def describe(callers: list[str]) -> dict[str, Any]:
     stores = [node for node in context.nodes if node._role._is_store]
     _connect_stores(stores)
 
+    settings.has_unordered_answers = any(store._role._has_unordered_answers for store in stores)
+    may_time_out = any(store._role._client().timeouts_max != 0 for store in stores)
     actions = [it for node in context.nodes for it in node._role._actions.values()]
     has_alternatives = any(it.has_alternatives for it in actions)
     keys: dict[str, Any] = {
@@ -336,12 +336,13 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "reads_network": bool(callers or stores),
         "reads_setting": bool(callers),
         "reads_resets": sorted({store._role_name for store in stores}),
-        "reads_pauses": any(node._role._is_store and node._role._kind == "zookeeper" for node in context.nodes),
+        "reads_pauses": any(store._role._reads_pauses() for store in stores),
+        "wider_stores": any(store._role._has_wider_races() for store in stores),
         "editions": bool(plans or callers or has_alternatives or any(node._role._is_store for node in context.nodes)),
         "marks": [
             *(["excess", "owner", "urgent"] if plans or callers else []),
-            *(["optional"] if any(not it.is_fair for it in actions) else []),
-            *(["action"] if has_alternatives and not settings.has_former_orders() else []),
+            *(["optional"] if may_time_out or any(not it.is_fair for it in actions) else []),
+            *(["action"] if has_alternatives else []),
         ],
     }
     if callers and not settings.is_late_given:
@@ -354,12 +355,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
     is_unlimited = (
         settings.timeouts == "unlimited" if chosen.get("unlimited_timeouts") is None else chosen["unlimited_timeouts"]
     )
-    if (
-        callers
-        and settings.has_timeouts
-        and (settings.is_timed() or not is_unlimited)
-        and not settings.has_former_calls()
-    ):
+    if callers and settings.has_timeouts and (settings.is_timed() or not is_unlimited):
         settings.replaces_reads = True
         keys["marks"].append("slot")
     settings.has_tokens = mentions.uses("unique_token")

@@ -16,7 +16,6 @@ from ._compiled import NEW_FRAME, Compiled
 from ._context import context, only_while_loading, refuse
 from ._counters import counters
 from ._declare import declared
-from ._environment import settings
 from ._frames import new_frame, plans
 from ._inputs import Inputs
 from ._labels import declarations
@@ -102,9 +101,7 @@ def _callers() -> list[str]:
 
     def has_tasks(role: Any) -> bool:
         """A coroutine may be outside of its class."""
-        return any(
-            it.__name__ in owners for it in (role.__mro__ if settings.has_former_calls() else mentions.globals_of(role))
-        )
+        return any(it.__name__ in owners for it in mentions.globals_of(role))
 
     roles = {node._role_name: node._role for node in context.nodes if not node._role._is_store}
     return [name for name, role in roles.items() if spawns or has_tasks(role)]

@@ -38,8 +38,6 @@ class Mentions:
         """The file and the line of each loop with an `await`, and the names in its iterable."""
         self.awaits_calls = False
         """Whether it awaits anything but a choice, a sleep or a condition."""
-        self.uses_order_of_children = False
-        """Whether it may depend on the order of a result of `get_children`."""
         self.compares_texts = False
         """Whether it plainly orders the texts of values: `str(a) < b`, or `key=str`."""
         self.scopes: dict[str, dict[str, Any]] = {}

@@ -48,11 +48,6 @@ def compile_model(source: str, path: str) -> Compiled:
 
         refuse_unknown_syntax(tree, path)
 
-    if path in context.files and "get_children" in source:
-        from ._listings import may_use_order
-
-        mentions.uses_order_of_children |= may_use_order(tree)
-
     return _Rewriter(path).compile(probed(tree, path))
 
 

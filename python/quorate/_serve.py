@@ -229,7 +229,7 @@ class _Server:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
-        chosen.update(edition=request.get("edition"), unlimited_timeouts=request.get("unlimited_timeouts"))
+        chosen.update(all_races=request.get("all_races"), unlimited_timeouts=request.get("unlimited_timeouts"))
         chosen.update(pauses=request.get("pauses"))
         chosen.update(late=request.get("late"), server_crashes=request.get("server_crashes"))
         chosen.update(resets=request.get("resets", 0), partitions=request.get("partitions"))
@@ -313,7 +313,7 @@ class _Server:
         from ._excerpts import Recording
 
         # The step may end at a choice of the order of answers.
-        if mentions.uses("quorum") or mentions.uses_order_of_children:
+        if mentions.uses("quorum") or settings.has_unordered_answers:
             sys.stdout = self.discard
             self.call_in_all_orders({**request, "op": request["step"]})
             reached.clear()

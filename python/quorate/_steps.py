@@ -17,7 +17,7 @@ from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
-from ._tasks.retries import GIVE_UP, REPEAT, on_timer, timers, update_timers
+from ._tasks.retries import GIVE_UP, REPEAT, TIME_OUT, on_timer, timers, update_timers
 from ._tasks.sessions import rename_apart
 from ._tasks.task import key_of
 from ._tasks.unawaited import loop_after_unawaited
@@ -41,7 +41,7 @@ TASKS = "~tasks"
 def step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
-    calls_functions = me._role._is_store and me._role._calls_functions and not settings.has_former_rules()
+    calls_functions = me._role._is_store and me._role._calls_functions
     has_clock = settings.last_tick() and (me._role._has_own_code() or calls_functions)
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
         return {"state": state, "effects": [], **({QUESTIONS: []} if me._role._is_store else {})}
@@ -105,7 +105,7 @@ def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> list[list[str]]
     """
     caveats = []
     for failed, place in list(loose.values()):
-        if not isinstance(failed, Future) or failed.raised_at is None or settings.has_former_orders():
+        if not isinstance(failed, Future) or failed.raised_at is None:
             continue
         found = receipt(failed, node, loop.tasks.values())
         if found is Receipt.POSSIBLE:
@@ -170,7 +170,7 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         loop.on_answer(node.sender, fields)
     elif tag == HANG_UP:
         on_hang_up(node, fields)
-    elif tag in (GIVE_UP, REPEAT):
+    elif tag in (GIVE_UP, REPEAT, TIME_OUT):
         loop.touch()
         on_timer(loop.calls, tag, decode(fields["~call"]))
     elif tag == RETURN and "end" in fields:
@@ -273,7 +273,7 @@ def emit_action_changes(
     """Sets and cancels the timers of actions. `acted` is the action that has run, whose call `before` lacks."""
     for call in sorted(after.keys() ^ before.keys()):
         emit("set_timer" if call in after else "cancel_timer", after.get(call) or before[call])
-    if acted and node._actions[acted].has_alternatives and not settings.has_former_orders():
+    if acted and node._actions[acted].has_alternatives:
         # Its other calls start over. So this one satisfies their fairness, even if it has changed nothing.
         for call in sorted(it for it in after.keys() & before.keys() if it[0] == acted):
             emit("set_timer", after[call])

@@ -47,7 +47,6 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_inputs",
     "_labels",
     "_lazy",
-    "_listings",
     "_load",
     "_lower/__init__",
     "_lower/blocks",
@@ -100,12 +99,8 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "mypy",
     "stores/__init__",
     "stores/_bucket",
-    "stores/_ensemble",
     "stores/_etcd",
     "stores/_kazoo",
-    "stores/_key_budget",
-    "stores/_late_notices",
-    "stores/_late",
     "stores/_node",
     "stores/_pairs",
     "stores/_queue",
@@ -272,6 +267,11 @@ impl Launcher {
     /// Whether the Python library answers for the model.
     pub(super) fn is_python(&self) -> bool {
         self.python.is_some()
+    }
+
+    /// Whether its processes begin by reading [`LIBRARY`].
+    pub(super) fn has_library(&self) -> bool {
+        self.is_python() && self.programs.is_none()
     }
 
     pub(super) fn folder(&self) -> &Path {

@@ -37,6 +37,7 @@ mod programs;
 #[cfg(feature = "cli")]
 mod programs_entry;
 mod relay;
+mod released;
 mod slips;
 mod stores;
 mod wire;

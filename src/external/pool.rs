@@ -11,11 +11,13 @@ use super::activity::RunningCall;
 use super::idle::Processes;
 use super::launch::Launcher;
 use super::process::{Failure, Process};
-use super::stores;
+use super::{released, stores};
 use crate::text::visible::visible;
 
 /// The version of the protocol of JSON lines.
 pub(super) const VERSION: u64 = 1;
+/// The key of `describe` that names a former edition.
+pub(super) const EDITION: &str = "edition";
 /// How much of an answer a message shows.
 const EXCERPT_CHARS: usize = 200;
 
@@ -64,7 +66,7 @@ impl CallError {
 pub(super) struct Pool {
     launcher: Arc<Launcher>,
     /// The request `describe` for further processes, and the model that they must describe.
-    request: String,
+    request: Json,
     model: Json,
     /// Whether the model repeats each call itself.
     repeats: bool,
@@ -87,11 +89,16 @@ fn place(at: &str) -> Option<(String, u32)> {
 }
 
 /// Starts a process, and returns its answer to `describe`.
-fn greet(launcher: &Launcher, request: &str) -> Result<(Process, Json), String> {
-    let (mut process, preamble) = launcher.start()?;
+fn greet(launcher: &Launcher, request: &Json) -> Result<(Process, Json), String> {
+    let (mut process, mut preamble) = launcher.start()?;
+    let mut request = request.clone();
+    if request.get(EDITION).is_some() && launcher.has_library() {
+        preamble = released::library_for(&mut request[EDITION]);
+    }
+
     // A process that has ended may still have given the reason.
     let sent = process.send(&format!("{preamble}{request}\n"));
-    let line = process.receive().map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
+    let line = stores::receive(&mut process).map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
     launcher.note_loaded(&process);
     let answer: Json = serde_json::from_slice(&line).map_err(|error| invalid(&line, &error))?;
     match (answer["error"].as_str(), &answer["version"]) {
@@ -113,13 +120,12 @@ impl Pool {
     pub(super) fn new(launcher: &Arc<Launcher>, mut request: Json) -> Result<(Self, Json), String> {
         let processes = Processes::new(launcher);
         let (permit, _) = processes.take();
-        let (process, answer) = greet(launcher, &request.to_string())?;
+        let (process, answer) = greet(launcher, &request)?;
         processes.put(permit, process);
 
         if let Some(files) = answer.get("files") {
             request["files"] = files.clone();
         }
-        let request = request.to_string();
         let model = answer["model"].clone();
         let repeats = answer["repeats"] == true;
         Ok((Self { launcher: Arc::clone(launcher), request, model, repeats, processes }, answer))

@@ -22,7 +22,7 @@ use sha2::{Digest, Sha256};
 use super::debugger::Debugger;
 use super::dormant::PartialSteps;
 use super::launch::Launcher;
-use super::pool::{CallError, Pool, VERSION, excerpt};
+use super::pool::{CallError, EDITION, Pool, VERSION, excerpt};
 use super::slips::Slips;
 use super::stores;
 use crate::program::printing;
@@ -135,7 +135,8 @@ impl DynamicProtocol for Program {
         keys.extend(setting.has_unlimited_timeouts.map(|is_unlimited| ("unlimited_timeouts", json!(is_unlimited))));
         keys.extend(setting.tick_ms.map(|tick_ms| ("tick_ms", json!(tick_ms))));
         keys.extend(setting.late.map(|late| ("late", json!(late))));
-        keys.extend((setting.edition != Edition::Current).then(|| ("edition", json!(setting.edition))));
+        keys.extend(setting.has_all_races.then(|| ("all_races", json!(true))));
+        keys.extend((setting.edition != Edition::Current).then(|| (EDITION, json!(setting.edition))));
         self.describe(params, deviations, keys)
     }
 }
@@ -370,6 +371,7 @@ impl Instance {
                 Effect::Await(timer.clone(), items(peers)?.iter().map(node).collect::<Option<_>>()?)
             }
             ("ends_session", [client]) => Effect::EndsSession(node(client)?),
+            ("withholds_races", []) => Effect::WithholdsRaces,
             ("cut", []) => Effect::Cut,
             ("cancel_timer", [timer]) => Effect::CancelTimer(timer.clone()),
             // Keys with parentheses belong to the disk.

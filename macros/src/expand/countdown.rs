@@ -5,6 +5,7 @@ use quote::quote;
 use syn::Type;
 
 use super::roles::{ids, saved_type, structs, with_structs};
+use super::stores;
 use crate::syntax::{Declaration, Role};
 
 /// The methods, each with its name.
@@ -42,7 +43,7 @@ fn count_down_state(declaration: &Declaration) -> TokenStream {
     let roles = structs(declaration).map(|(role, name)| {
         let (fields, places): (Vec<_>, Vec<_>) = parts(role).into_iter().map(|(ty, place)| (probe(ty), place)).unzip();
         quote! {
-            if let #state_type::#name(node) = state {
+            if let #state_type::#name(node, ..) = state {
                 #(#fields::count_down(#places, ms);)*
             }
         }
@@ -55,6 +56,10 @@ fn count_down_storage(declaration: &Declaration) -> TokenStream {
     let mut body = TokenStream::new();
     if let Some(storage) = declaration.storage.as_deref().map(probe) {
         body.extend(quote!(#storage::count_down(saved, ms);));
+    }
+    for (role, name) in stores::variants(declaration) {
+        let store = probe(&role.ty);
+        body.extend(quote!(if let #saved_type::#name(disk) = saved { #store::count_down(disk, ms); }));
     }
     for (role, name) in structs(declaration) {
         for field in role.fields().iter().filter(|field| field.is_saved) {

@@ -5,6 +5,7 @@
 //! | `data` | parameters, deviations, and the traits of enums and structs |
 //! | `roles` | the states of the roles, the trait `Role`, and the actor |
 //! | `conditions` | properties and assumptions |
+//! | `stores` | what connects it with its ready-made stores |
 //! | `outside` | the check of types that are declared outside the macro |
 
 mod conditions;
@@ -12,6 +13,7 @@ mod countdown;
 mod data;
 mod outside;
 mod roles;
+mod stores;
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote, quote_spanned};
@@ -42,8 +44,11 @@ pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
     let labels = labels.iter();
     let outside = outside::check(declaration);
     let subject_functions = conditions::subject_functions(declaration);
+    let stores = declaration.has_stores().then(|| stores::all(declaration));
+    let links = declaration.has_stores().then(stores::generated).into_iter();
     quote! {
         #outside
+        #stores
         #data
         #roles
 
@@ -54,6 +59,7 @@ pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
             pub(crate) params: #params,
             pub(crate) deviations: ::quorate::model::Deviations<#deviation>,
             #(#fields,)*
+            #(quorate_stores: #links::Links,)*
         }
 
         impl #ident {
@@ -134,6 +140,9 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         let tick = quote!(::quorate::__private::macros::tick(self, id, state));
         items.push(("tick_clock", quote!(fn tick_clock(&self, id: ::quorate::Id, state: &mut #state_type) { #tick })));
         items.extend(countdown::methods(declaration));
+    }
+    if declaration.has_stores() {
+        items.extend(stores::methods());
     }
     items.extend(history(declaration));
     items
@@ -238,6 +247,14 @@ fn new(declaration: &Declaration) -> TokenStream {
         },
     });
     let names = declaration.names();
+    let protocol = match declaration.has_stores() {
+        true => quote!({
+            let mut protocol = Self { params, deviations, #(#names,)* quorate_stores: ::core::default::Default::default() };
+            ::quorate::model::Protocol::prepare_stores(&mut protocol, &::core::default::Default::default());
+            protocol
+        }),
+        false => quote!(Self { params, deviations, #(#names,)* }),
+    };
     quote! {
         fn new(
             params: Self::Params,
@@ -245,7 +262,7 @@ fn new(declaration: &Declaration) -> TokenStream {
         ) -> ::core::result::Result<Self, ::std::string::String> {
             let mut next_ids = ::quorate::__private::macros::NextIds::default();
             #(#steps)*
-            Ok(Self { params, deviations, #(#names,)* })
+            Ok(#protocol)
         }
     }
 }

@@ -7,6 +7,7 @@ use syn::{Attribute, Generics, Ident, parse_quote};
 
 use super::data::{TRAITS, derives, rename};
 use super::outside::{checked, is_plain_role, serde_attribute};
+use super::stores;
 use crate::syntax::{Declaration, Field, Role, RoleBody};
 
 /// The ids of a role as a slice, where `protocol` is in scope.
@@ -132,8 +133,15 @@ fn states(declaration: &Declaration) -> TokenStream {
         let rename = rename(declaration, name, &generics, [form]);
         quote!(#derives #(#attrs)* #vis struct #name { #(#fields),* } #rename)
     });
-    let names: Vec<&Ident> = structs(declaration).map(|(_, name)| name).collect();
-    let forms = names.iter().map(|name| (quote!(Self::#name), vec![quote!(0)]));
+    let library = |role| stores::has_library(declaration, role).then(stores::generated).into_iter();
+    let variants = structs(declaration).map(|(role, name)| {
+        let (ty, library) =
+            (if role.store.is_some() { role.ty.to_token_stream() } else { quote!(#name) }, library(role));
+        quote!(#name(#ty #(, #library::Library)*))
+    });
+    let forms = structs(declaration).map(|(role, name)| {
+        (quote!(Self::#name), [quote!(0)].into_iter().chain(library(role).map(|_| quote!(1))).collect())
+    });
     let rename = rename(declaration, &state_type, &generics, forms);
     let serialize = serialize_state(declaration, &state_type);
     let traits = TRAITS.map(|name| format_ident!("{name}"));
@@ -143,7 +151,7 @@ fn states(declaration: &Declaration) -> TokenStream {
         /// The state of a node, by its role.
         #[derive(#(#traits),*)]
         #[allow(missing_docs, clippy::large_enum_variant)]
-        #vis enum #state_type { #(#names(#names)),* }
+        #vis enum #state_type { #(#variants),* }
         #rename
         #serialize
     }
@@ -155,11 +163,11 @@ fn serialize_state(declaration: &Declaration, state_type: &Ident) -> TokenStream
     let arms = structs(declaration).zip(0_u32..).map(|((role, name), index)| {
         let tag = name.to_string();
         if !declaration.is_tagged {
-            quote_spanned!(name.span()=> Self::#name(ref node) => #serde::Serialize::serialize(node, serializer))
+            quote_spanned!(name.span()=> Self::#name(ref node, ..) => #serde::Serialize::serialize(node, serializer))
         } else if role.fields().is_empty() && role.first_state.is_none() {
-            quote!(Self::#name(_) => serializer.serialize_unit_variant("State", #index, #tag))
+            quote!(Self::#name(..) => serializer.serialize_unit_variant("State", #index, #tag))
         } else {
-            quote!(Self::#name(ref node) => serializer.serialize_newtype_variant("State", #index, #tag, node))
+            quote!(Self::#name(ref node, ..) => serializer.serialize_newtype_variant("State", #index, #tag, node))
         }
     });
     quote! {
@@ -188,7 +196,9 @@ fn disks(declaration: &Declaration) -> TokenStream {
         });
         quote!(#name { #(#fields),* })
     });
+    let disks = disks.chain(stores::variants(declaration).map(|(Role { ty, .. }, name)| quote!(#name(#ty))));
     let forms = saving().map(|(role, name)| (quote!(Self::#name), tokens(saved(role))));
+    let forms = forms.chain(stores::variants(declaration).map(|(_, name)| (quote!(Self::#name), vec![quote!(0)])));
     let rename_saved = rename(declaration, &saved_type, &Generics::default(), forms);
     let derives = derives(&[], TRAITS);
     quote! {
@@ -213,22 +223,33 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
             None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::__private::macros::Initial>::initial()),
         });
         let state = role.first_state.as_ref().map_or_else(|| quote!(#name { #(#fields),* }), ToTokens::to_token_stream);
+        let library = stores::has_library(declaration, role).then(|| quote!(::core::default::Default::default()));
         let ids = ids(role);
         quote! {
             if let Some(index) = #ids.iter().position(|member| *member == id) {
-                return #state_type::#name(#state);
+                return #state_type::#name(#state, #library);
             }
         }
     });
     let saving = || structs(declaration).map(|(role, name)| (name, saved(role))).filter(|(_, saved)| !saved.is_empty());
     let save = saving().map(|(name, saved)| {
-        quote!(#state_type::#name(node) => Some(#saved_type::#name { #(#saved: ::core::clone::Clone::clone(&node.#saved)),* }))
+        quote!(#state_type::#name(node, ..) => Some(#saved_type::#name { #(#saved: ::core::clone::Clone::clone(&node.#saved)),* }))
     });
     let restore = saving().map(|(name, saved)| {
         let values: Vec<Ident> = (0..saved.len()).map(|ix| format_ident!("value{ix}")).collect();
-        quote!((#state_type::#name(node), #saved_type::#name { #(#saved: #values),* }) => { #(node.#saved = ::core::clone::Clone::clone(#values);)* })
+        quote!((#state_type::#name(node, ..), #saved_type::#name { #(#saved: #values),* }) => { #(node.#saved = ::core::clone::Clone::clone(#values);)* })
     });
-    let handlers = structs(declaration).map(|(_, name)| quote_spanned!(name.span()=> #state_type::#name(node) => node));
+    let restore = restore.chain(stores::variants(declaration).map(|(_, name)| {
+        quote!((#state_type::#name(store), #saved_type::#name(disk)) => { ::core::clone::Clone::clone_from(store, disk); })
+    }));
+    let of_stores = stores::generated();
+    let handlers = structs(declaration).map(|(role, name)| match (&role.store, declaration.has_stores()) {
+        (Some(_), _) => quote!(#state_type::#name(store) => #of_stores::serve(store, &input, cx, #saved_type::#name)),
+        (None, true) => quote_spanned! {name.span()=>
+            #state_type::#name(node, library) => #of_stores::handle(library, input, cx, &mut |input, cx| run(node, input, cx))
+        },
+        (None, false) => quote_spanned!(name.span()=> #state_type::#name(node) => run(node, input, cx)),
+    });
 
     let msg = input_type(declaration, "Msg");
     let (own_fact, fact) = match declaration.history.as_ref().filter(|_| declaration.has_two_histories()) {
@@ -274,14 +295,16 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
             }
 
             fn handle(state: &mut #state_type, input: #generated::Input<Self>, cx: &mut Cx<'_>) {
-                let node: &mut dyn Role = match state { #(#handlers,)* _ => return };
-                match input {
-                    #generated::Input::Start => node.on_start(cx),
-                    #generated::Input::Msg(msg) => node.on_msg(msg, cx),
-                    #generated::Input::Timer(timer) => node.on_timer(timer, cx),
-                    #generated::Input::Choice(choice) => node.on_choice(choice, cx),
-                    #generated::Input::Tick => node.on_tick(cx),
+                fn run(node: &mut dyn Role, input: #generated::Input<#protocol>, cx: &mut Cx<'_>) {
+                    match input {
+                        #generated::Input::Start => node.on_start(cx),
+                        #generated::Input::Msg(msg) => node.on_msg(msg, cx),
+                        #generated::Input::Timer(timer) => node.on_timer(timer, cx),
+                        #generated::Input::Choice(choice) => node.on_choice(choice, cx),
+                        #generated::Input::Tick => node.on_tick(cx),
+                    }
                 }
+                match state { #(#handlers,)* _ => {} }
             }
         }
     }

@@ -66,7 +66,7 @@ impl Serialize for Bytes {
 }
 
 /// An entity tag. A client may only compare it and send it back.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum ETag<C> {
     /// The digest of this content. The content stands for its digest, so that no two contents collide.

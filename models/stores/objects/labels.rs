@@ -44,6 +44,7 @@ impl<C: Debug> Display for Reply<C> {
                 write!(f, "200 {}", found.iter().map(|(key, _)| key.as_str()).collect::<Vec<_>>().join(", "))
             }
             Self::Stored(_) => f.write_str("200 stored"),
+            Self::Keys(keys) => write!(f, "200 {}", keys.join(", ")),
             Self::Deleted => f.write_str("204 deleted"),
             Self::NotFound => f.write_str("404 not found"),
             Self::Conflict => f.write_str("409 conflict"),

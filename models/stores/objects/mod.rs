@@ -54,7 +54,7 @@ pub use overlaps::{End, Overlaps};
 pub use request::{Answer, Ask, Condition, Meta, Reply, Request};
 
 /// An error that the store can return although the request is valid.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Fault {
     /// The status 409. The write has no effect.
@@ -65,7 +65,7 @@ pub enum Fault {
     ErrorAfter,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Object<C> {
     content: C,
     /// The number of the write that stored it, if tags are unique.
@@ -84,7 +84,7 @@ impl<C: Content> Object<C> {
 }
 
 /// The objects of a bucket, by key. In the default bucket, equal contents have equal tags.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub struct Bucket<C> {
     objects: BTreeMap<String, Object<C>>,

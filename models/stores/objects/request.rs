@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::content::ETag;
 
 /// The condition of a put.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Condition<C> {
     /// None: the last write wins.
@@ -17,7 +17,7 @@ pub enum Condition<C> {
 }
 
 /// The body of a request.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Ask<C> {
     /// `GetObject` of a key.
@@ -66,7 +66,7 @@ impl<C> Ask<C> {
 }
 
 /// What `HEAD` and lists report about an object.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub struct Meta<C> {
     /// Its entity tag.
@@ -76,7 +76,7 @@ pub struct Meta<C> {
 }
 
 /// The body of a reply.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Reply<C> {
     /// 200 for a get.
@@ -94,6 +94,8 @@ pub enum Reply<C> {
     Stored(ETag<C>),
     /// 204 for a delete.
     Deleted,
+    /// 200: the keys of a list that may have several pages. Some of their objects may be gone.
+    Keys(Vec<String>),
     /// 404: the key does not exist.
     NotFound,
     /// 409: the conditional write overlapped another request, and had no effect.
@@ -105,7 +107,7 @@ pub enum Reply<C> {
 }
 
 /// A request to the store.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub struct Request<C> {
@@ -128,7 +130,7 @@ impl<C> Request<C> {
 }
 
 /// A reply to a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub struct Answer<C> {

@@ -1,69 +1,21 @@
-//! The object store in Python: a bucket of Amazon S3, with the requests that take more than one step.
-//!
-//! [`Bucket`] executes a request at once. Here a write and a list *begin* when they arrive, and *end* in a later step, which is a
-//! [choice](Hosted::choices). Other requests can come in between.
-//!
-//! # The status 409
-//!
-//! A conditional write may fail with 409 if it overlaps another write of its key (`If-Match` and `If-None-Match` of
-//! `PutObject` in the API reference). So a client that is alone never gets 409, and each 409 has another write that succeeds,
-//! unless its request is lost.
-//!
-//! Only a write that is about to succeed takes two steps, and a conditional write of its key that arrives between them gets
-//! 409. Each other outcome of an overlap is that of another order of arrival. So a write that fails changes no state.
-//!
-//! # Pages
-//!
-//! S3 may end a page before any key (`MaxKeys` of `ListObjectsV2`), and each page shows the keys of its own moment.
-//! Say that a list begins with the key `b`, and then a client puts `a` and deletes `b`. A page that ends between the two
-//! keys, before the put, and a second page after the delete give an empty list.
-//!
-//! A step for each page would have to guess where later writes will land. So a list keeps the *results* that it can
-//! still have. After a write, each of them may be cut at any key, and continue with the keys of the new moment.
+//! The object store in Python.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use quorate::dynamic::Term;
 
-use super::hosted::{Hosted, Outcome, or_default};
-use crate::objects::overlaps::{continue_list, written_key};
+use super::hosted::{Hosted, Outcome, or_default, stated_or};
 use crate::objects::{Ask, Bucket, Condition, ETag, Reply};
 use crate::plain::{Plain, plain, tagged, tuple};
-use crate::server::{Effects, Session, Store, Word};
-
-/// The field `rules` of a request.
-#[derive(Clone, Copy, Default)]
-struct Rules {
-    has_conflicts: bool,
-    has_pages: bool,
-}
-
-/// A write that has begun. Invariant: a key has at most one.
-#[derive(Clone)]
-struct Write {
-    session: Session,
-    ask: Ask<Word>,
-}
-
-/// A list that has begun.
-#[derive(Clone)]
-struct Listing {
-    session: Session,
-    prefix: String,
-    /// Each is sorted.
-    results: BTreeSet<Vec<String>>,
-}
-
-/// How a request ends.
-enum End {
-    Write(Session),
-    List(Session, Vec<String>),
-}
+use crate::server::{Effects, Session, Word};
+use crate::service::Setting;
+use crate::service::bucket::{End, Listing, Options, Server, Write};
+use crate::service::clients::Client;
+use crate::service::clients::python::BOTO3;
 
 plain! {
     enum ETag<Word> { Digest(content), Write(number) }
     enum Condition<Word> { Always, IfNoneMatch, IfMatch(tag) }
-    struct Rules { has_conflicts, has_pages }
     struct Write { session, ask }
     struct Listing { session, prefix, results }
     enum End { Write(session), List(session, keys) }
@@ -94,111 +46,23 @@ impl Plain for Ask<Word> {
     }
 }
 
-fn keys_under(bucket: &Bucket<Word>, prefix: &str) -> Vec<String> {
-    bucket.under(prefix).map(|(key, _)| key.to_owned()).collect()
-}
+impl Hosted for Server {
+    const CLIENT: Client = BOTO3;
 
-#[derive(Clone)]
-pub(super) struct S3 {
-    rules: Rules,
-    bucket: Bucket<Word>,
-    /// In the order of their keys.
-    writes: Vec<Write>,
-    /// Oldest first.
-    listings: Vec<Listing>,
-}
+    type Options = Options;
 
-/// What a client gets. A list has only keys, because some of its objects may be gone.
-pub(super) enum Answer {
-    Plain(Reply<Word>),
-    Keys(Vec<String>),
-}
-
-impl std::fmt::Display for Answer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Plain(reply) => reply.fmt(f),
-            Self::Keys(keys) => write!(f, "200 {}", keys.join(", ")),
-        }
-    }
-}
-
-impl S3 {
-    /// Executes a request in one step. The lists that have begun notice it if it writes.
-    fn execute(&mut self, session: Session, ask: &Ask<Word>) -> Effects<Answer> {
-        let reply = self.bucket.apply(ask);
-        if matches!(reply, Reply::Stored(_) | Reply::Deleted) {
-            for listing in &mut self.listings {
-                continue_list(&mut listing.results, &keys_under(&self.bucket, &listing.prefix), String::as_str);
-            }
-        }
-        vec![(session, Answer::Plain(reply))].into()
+    fn options(stated: &Term) -> Option<Options> {
+        let usual = Options::default();
+        let has_conflicts = stated_or(&stated["conflicts"], usual.has_conflicts)?;
+        Some(Options { has_conflicts, has_pages: stated_or(&stated["pages"], usual.has_pages)? })
     }
 
-    /// Whether a write of the key that this request writes has begun.
-    fn overlaps(&self, ask: &Ask<Word>) -> bool {
-        self.writes.iter().any(|write| written_key(&write.ask) == written_key(ask))
-    }
-
-    /// Whether a request is a write that others can overlap.
-    fn takes_time(&self, ask: &Ask<Word>) -> bool {
-        self.rules.has_conflicts
-            && written_key(ask).is_some()
-            && !self.overlaps(ask)
-            && self.bucket.refusal(ask).is_none()
-    }
-
-    /// The order of different keys has no effect, so it must not distinguish states.
-    fn begin_write(&mut self, session: Session, ask: &Ask<Word>) {
-        let place = self.writes.partition_point(|write| written_key(&write.ask) < written_key(ask));
-        self.writes.insert(place, Write { session, ask: ask.clone() });
-    }
-
-    fn remove_write(&mut self, session: Session) -> Option<Write> {
-        self.writes.extract_if(.., |write| write.session == session).next()
-    }
-}
-
-impl Store for S3 {
-    type Request = Ask<Word>;
-    type Reply = Answer;
-
-    fn serve(&mut self, session: Session, ask: &Ask<Word>) -> Effects<Answer> {
-        match ask {
-            Ask::List(prefix) if self.rules.has_pages => {
-                let results = [keys_under(&self.bucket, prefix)].into();
-                self.listings.push(Listing { session, prefix: prefix.clone(), results });
-            }
-            _ if self.takes_time(ask) => self.begin_write(session, ask),
-            _ if ask.is_conditional() && self.overlaps(ask) => {
-                return vec![(session, Answer::Plain(Reply::Conflict))].into();
-            }
-            _ => return self.execute(session, ask),
-        }
-        Effects::default()
-    }
-
-    fn disconnect(&mut self, session: Session) -> Effects<Answer> {
-        self.remove_write(session);
-        self.listings.retain(|listing| listing.session != session);
-        Effects::default()
-    }
-
-    fn has_session(&self, session: Session) -> bool {
-        self.writes.iter().any(|it| it.session == session) || self.listings.iter().any(|it| it.session == session)
-    }
-
-    fn changes_since(&self, before: &Self) -> String {
-        self.bucket.changes_since(&before.bucket)
-    }
-}
-
-impl Hosted for S3 {
-    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
-        let objects: BTreeMap<String, Word> = or_default(stored)?;
+    /// The library refuses a condition that the source does not show, and states no conflicts for a model without any.
+    fn load(request: &Term, live: &Term, options: Options, setting: Setting) -> Option<Self> {
+        let objects: BTreeMap<String, Word> = or_default(&request["stored"])?;
         let bucket = objects.into_iter().fold(Bucket::default(), |bucket, (key, content)| bucket.with(key, content));
         let (writes, listings) = or_default(live)?;
-        Some(Self { rules: or_default(&request["rules"])?, bucket, writes, listings })
+        Some(Self { options, setting: Setting { has_all_races: true, ..setting }, bucket, writes, listings })
     }
 
     fn save(&self) -> (Term, Term) {
@@ -212,57 +76,22 @@ impl Hosted for S3 {
         Plain::read(command)
     }
 
-    fn outcome(answer: Answer) -> Outcome {
-        let reply = match answer {
-            Answer::Plain(reply) => reply,
-            Answer::Keys(keys) => return Ok(keys.term()),
-        };
+    fn outcome(reply: Reply<Word>) -> Outcome {
         Ok(match reply {
             Reply::Object { content, tag } => (content, tag).term(),
             Reply::Listed(found) => tuple(found.iter().map(|(key, _)| key.term())),
+            Reply::Keys(keys) => keys.term(),
             Reply::Stored(tag) => tag.term(),
             Reply::Head(meta) => meta.tag.term(),
             Reply::Deleted => Term::Bool(true),
             Reply::NotFound => Term::Null,
-            Reply::Conflict => return Err(("ConditionalRequestConflict", reply.to_string())),
-            Reply::PreconditionFailed => return Err(("PreconditionFailed", reply.to_string())),
+            Reply::Conflict => return Err(("ConditionalRequestConflict", reply.to_string().term())),
+            Reply::PreconditionFailed => return Err(("PreconditionFailed", reply.to_string().term())),
             Reply::InternalError => unreachable!("in Python the status 500 is a lost request or answer"),
         })
     }
 
-    fn serve_in_script(&mut self, session: Session, ask: &Ask<Word>) -> Effects<Answer> {
+    fn serve_in_script(&mut self, session: Session, ask: &Ask<Word>) -> Effects<Reply<Word>> {
         self.execute(session, ask)
-    }
-
-    fn only_reads(&self, session: Session) -> bool {
-        self.listings.iter().any(|listing| listing.session == session)
-    }
-
-    fn choices(&self) -> Vec<Vec<Term>> {
-        let of_writes = self.writes.iter().map(|write| vec![End::Write(write.session).term()]);
-        let of_lists = self.listings.iter().map(|listing| {
-            listing.results.iter().map(|keys| End::List(listing.session, keys.clone()).term()).collect()
-        });
-        of_writes.chain(of_lists).collect()
-    }
-
-    fn choose(&mut self, option: &Term) -> Option<Effects<Answer>> {
-        Some(match End::read(option)? {
-            End::Write(session) => {
-                let write = self.remove_write(session)?;
-                self.execute(session, &write.ask)
-            }
-            End::List(session, keys) => {
-                self.listings.retain(|listing| listing.session != session);
-                vec![(session, Answer::Keys(keys))].into()
-            }
-        })
-    }
-
-    fn label(option: &Term) -> Option<String> {
-        Some(match End::read(option)? {
-            End::Write(session) => format!("the write of {:?} ends", session.client()),
-            End::List(session, _) => format!("the last page of the list of {:?}", session.client()),
-        })
     }
 }

@@ -5,7 +5,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use quorate::dynamic::Term;
@@ -22,9 +21,9 @@ pub(super) type Columns = BTreeMap<&'static str, Value>;
 
 #[derive(Default)]
 struct Recent {
-    saved: FxHashMap<Rc<Database>, (Term, Term)>,
+    saved: FxHashMap<Arc<Database>, (Term, Term)>,
     /// By the address of `live`. The entry keeps that term, so no other gets its address.
-    loaded: FxHashMap<*const Term, (Term, Rc<Database>)>,
+    loaded: FxHashMap<*const Term, (Term, Arc<Database>)>,
     row_count: usize,
 }
 
@@ -44,7 +43,7 @@ pub(super) fn row_term(row: &Row) -> Term {
 }
 
 /// `stored` is the committed rows. `live` is the whole database, unless its rows say everything.
-pub(super) fn save(database: &Rc<Database>) -> (Term, Term) {
+pub(super) fn save(database: &Arc<Database>) -> (Term, Term) {
     RECENT.with_borrow_mut(|recent| {
         if let Some(terms) = recent.saved.get(database) {
             return terms.clone();
@@ -52,28 +51,28 @@ pub(super) fn save(database: &Rc<Database>) -> (Term, Term) {
         let rows = database.committed().map(|(table, row)| ((table, row.key()).term(), row_term(row)));
         let terms = (Term::map(rows.collect()), if database.is_idle() { Term::Null } else { database.term() });
         recent.make_room_for(database);
-        recent.saved.insert(Rc::clone(database), terms.clone());
+        recent.saved.insert(Arc::clone(database), terms.clone());
         terms
     })
 }
 
 /// The reverse of [`save`]. `None` if a term has another form.
-pub(super) fn load(stored: &Term, live: &Term) -> Option<Rc<Database>> {
+pub(super) fn load(stored: &Term, live: &Term) -> Option<Arc<Database>> {
     let items = match live {
-        Term::Null => return of_rows(stored).map(Rc::new),
+        Term::Null => return of_rows(stored).map(Arc::new),
         Term::Tuple(items) => items,
         _ => return None,
     };
     let address = Arc::as_ptr(items).cast();
     RECENT.with_borrow_mut(|recent| {
         if let Some((_, database)) = recent.loaded.get(&address) {
-            return Some(Rc::clone(database));
+            return Some(Arc::clone(database));
         }
         let database = Database::read(live)?;
-        let known = recent.saved.get_key_value(&database).map(|(known, _)| Rc::clone(known));
-        let database = known.unwrap_or_else(|| Rc::new(database));
+        let known = recent.saved.get_key_value(&database).map(|(known, _)| Arc::clone(known));
+        let database = known.unwrap_or_else(|| Arc::new(database));
         recent.make_room_for(&database);
-        recent.loaded.insert(address, (live.clone(), Rc::clone(&database)));
+        recent.loaded.insert(address, (live.clone(), Arc::clone(&database)));
         Some(database)
     })
 }
@@ -101,7 +100,7 @@ mod tests {
             if number % 8 > 0 {
                 database.execute(Id::from(0), Statement::Begin(Isolation::ReadCommitted));
             }
-            let database = Rc::new(database);
+            let database = Arc::new(database);
             let (stored, live) = save(&database);
             assert_eq!(live, if number % 8 > 0 { database.term() } else { Term::Null });
             assert_eq!(load(&stored, &live).as_ref(), Some(&database));

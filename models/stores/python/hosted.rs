@@ -1,20 +1,28 @@
 //! What a store needs to serve a model in Python.
 
-use quorate::Id;
 use quorate::dynamic::Term;
 
 use crate::deadlines::Deadlines;
 use crate::plain::Plain;
-use crate::server::{Effects, Session, Store};
+use crate::server::{Effects, Note, Session};
+use crate::service::clients::Client;
+use crate::service::{Service, Setting};
 
-/// A value, or the name of an exception and its message.
-pub(super) type Outcome = Result<Term, (&'static str, String)>;
+/// A value, or the name of an exception and its argument.
+pub(super) type Outcome = Result<Term, (&'static str, Term)>;
 
 /// The terms of a store. `None` stands for a term of another form.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
-pub(super) trait Hosted: Store {
-    /// `stored` is `null` at the first start, and `live` after each start.
-    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self>;
+pub(super) trait Hosted: Service<Step: Plain> {
+    const CLIENT: Client;
+
+    type Options: Default;
+
+    /// Reads a record with the options that the model has stated.
+    fn options(stated: &Term) -> Option<Self::Options>;
+
+    /// The `stored` of the request is `null` at the first start, and `live` after each start.
+    fn load(request: &Term, live: &Term, options: Self::Options, setting: Setting) -> Option<Self>;
 
     /// `stored` and `live`.
     fn save(&self) -> (Term, Term);
@@ -42,87 +50,28 @@ pub(super) trait Hosted: Store {
         Effects::default()
     }
 
-    /// Handles the loss of all connections of a client, after their sessions were closed.
-    fn lose(&mut self, client: Id) -> Effects<Self::Reply> {
-        Effects::default()
-    }
-
-    /// Whether other sessions can notice that the server has not yet closed this one, as they do if it holds a lock.
-    fn lingers(&self, session: Session) -> bool {
-        false
-    }
-
-    /// Whether the waiting command of a session has no effect, so that only its caller can notice it.
-    fn only_reads(&self, session: Session) -> bool {
-        false
-    }
-
-    /// Whether they can notice that this request of a lost session still arrives.
-    fn matters_late(&self, session: Session, request: &Self::Request) -> bool {
-        true
-    }
-
-    /// For each command that is under way, oldest first: the steps with which the server can continue it.
-    fn choices(&self) -> Vec<Vec<Term>> {
-        Vec::new()
-    }
-
-    /// Takes an option of one of the [choices](Self::choices).
-    fn choose(&mut self, option: &Term) -> Option<Effects<Self::Reply>> {
-        None
-    }
-
-    /// An option in words.
-    fn label(option: &Term) -> Option<String> {
-        None
-    }
-
-    /// Each session that waits for a lock, with its holder, in the order of their arrival.
-    fn waits(&self) -> Vec<(Session, Session)> {
-        Vec::new()
-    }
-
     /// The functions and rows whose results were missing. Only the first is certainly needed.
     fn needs(&self) -> Vec<Term> {
         Vec::new()
     }
 
-    /// What the action has sent that answers no call.
-    fn events(&self) -> Vec<Term> {
-        Vec::new()
-    }
+    /// Refuses a request whose values would be other ones on a real server.
+    fn check(&self, request: &Self::Request) {}
 
-    /// Where the real server could have behaved differently in this action. `self` is the store after it.
-    fn caveats(&self, request: Option<&Self::Request>, replies: &[(Session, Self::Reply)]) -> Vec<Caveat> {
-        Vec::new()
+    /// Where the reply to a request has depended on the order of unique tokens. `self` is the store after it.
+    fn fixed_order(&self, request: &Self::Request) -> Option<Note> {
+        None
     }
 }
 
-/// A phrase for the verdict.
-#[derive(Clone, Copy)]
-pub(super) enum Caveat {
-    /// The command can also fail for a reason that the model lacks.
-    NotExplored(&'static str),
-    /// The reply has one of several orders that the real system may give.
-    FixedOrder(&'static str),
-    /// A run has reached a bound that the model has not set.
-    DefaultBound(&'static str),
+/// An option that the model may have stated.
+pub(super) fn stated_or<T: Plain>(term: &Term, default: T) -> Option<T> {
+    Option::read(term).map(|stated| stated.unwrap_or(default))
 }
 
-impl Caveat {
-    /// The caveats whose conditions hold.
-    pub(super) fn those<const N: usize>(all: [(bool, Self); N]) -> Vec<Self> {
-        all.into_iter().filter_map(|(applies, caveat)| applies.then_some(caveat)).collect()
-    }
-
-    /// Its kind in the model protocol, and its phrase.
-    pub(super) fn parts(self) -> [&'static str; 2] {
-        match self {
-            Self::NotExplored(text) => ["not-explored", text],
-            Self::FixedOrder(text) => ["fixed-order", text],
-            Self::DefaultBound(text) => ["default-bound", text],
-        }
-    }
+/// An item of a [`dict`] that is left out while it is 0.
+pub(super) fn unless_zero(name: &'static str, count: u32) -> Option<(&'static str, Term)> {
+    (count > 0).then(|| (name, count.term()))
 }
 
 /// A term that is `null` at first.

@@ -3,11 +3,19 @@
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::hosted::{Caveat, Hosted, Outcome, dict, item, load_deadlines, or_default, save_deadlines};
+use super::hosted::{Hosted, Outcome, dict, item, load_deadlines, or_default, save_deadlines};
 use super::redis_names::{orders_tokens, refuse_twins};
-use crate::plain::{Plain, items, tagged};
+use crate::plain::{Plain, items, plain, tagged, tuple};
 use crate::server::redis::{Data, Redis, Reply, Request};
-use crate::server::{Effects, Session, Word};
+use crate::server::{Effects, Note, Session, Word};
+use crate::service::Setting;
+use crate::service::clients::Client;
+use crate::service::clients::python::REDIS_PY;
+use crate::service::redis::{Durability, ExpireEarly, Options, Server, name_of};
+
+plain! {
+    struct ExpireEarly { 0 }
+}
 
 impl Plain for Data {
     fn term(&self) -> Term {
@@ -46,7 +54,7 @@ fn value(reply: Reply) -> Outcome {
     Ok(match reply {
         Reply::Nil => Term::Null,
         Reply::Status(status) => status.term(),
-        Reply::Error(message) => return Err(("ResponseError", message)),
+        Reply::Error(message) => return Err(("ResponseError", message.term())),
         Reply::Number(number) => number.term(),
         Reply::Text(text) => text.term(),
         // Like redis-py, a transaction raises its first error, although the other commands have run.
@@ -61,32 +69,45 @@ fn commands(request: &Request) -> &[Vec<Word>] {
     }
 }
 
-impl Hosted for Redis {
-    /// `PUBLISH` counts a subscriber until the server has closed its connection.
-    fn lingers(&self, session: Session) -> bool {
-        self.subscriptions.iter().any(|(subscriber, _)| *subscriber == session)
+impl Hosted for Server {
+    const CLIENT: Client = REDIS_PY;
+
+    type Options = Options;
+
+    fn options(stated: &Term) -> Option<Options> {
+        let durability = match Option::<String>::read(&stated["durability"])?.as_deref() {
+            Some("always") => Durability::Always,
+            Some("none") => Durability::None,
+            _ => Durability::Snapshots,
+        };
+        let [expiries, notice_delay_ms] = ["expiries", "notice_delay_ms"].map(|key| Plain::read(&stated[key]));
+        Some(Options { durability, expiries: expiries?, notice_delay_ms: notice_delay_ms? })
     }
 
-    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
-        let mut redis = Self::default();
+    fn load(request: &Term, live: &Term, options: Options, setting: Setting) -> Option<Self> {
+        let stored = &request["stored"];
+        let mut redis = Redis::default();
         redis.keys.data = or_default(item(stored, "data"))?;
         redis.keys.deadlines = load_deadlines(stored)?;
         redis.keys.ttls_ms = redis.keys.deadlines.0.clone().or_else(|| or_default(item(stored, "ttl")))?;
-        (redis.watches, redis.subscriptions, redis.blocked) = or_default(live)?;
+        (redis.watches, redis.subscriptions, redis.blocked) =
+            (or_default(&live[0])?, or_default(&live[1])?, or_default(&live[2])?);
 
-        if request["has_former_orders"] == Term::Null {
-            let asked = items(&request["commands"]).unwrap_or(std::slice::from_ref(&request["command"]));
-            let requests = Vec::from_iter(asked.iter().filter_map(Self::request));
-            refuse_twins(&redis, &Vec::from_iter(requests.iter().flat_map(commands).cloned()));
-        }
-        Some(redis)
+        let (expired_count, kept_keys, unnotified) = or_default(&live[3])?;
+        Some(Self { options, setting, redis, expired_count, kept_keys, unnotified })
     }
 
     fn save(&self) -> (Term, Term) {
+        let Self { redis, expired_count, kept_keys, unnotified, .. } = self;
+
         // With a clock only the time that is left matters. The time that a key was given would multiply the states.
-        let times = save_deadlines(&self.keys.deadlines).unwrap_or_else(|| ("ttl", self.keys.ttls_ms.term()));
-        let stored = dict([("data", self.keys.data.term()), times]);
-        (stored, (self.watches.term(), self.subscriptions.term(), self.blocked.term()).term())
+        let times = save_deadlines(&redis.keys.deadlines).unwrap_or_else(|| ("ttl", redis.keys.ttls_ms.term()));
+        let stored = dict([("data", redis.keys.data.term()), times]);
+
+        let has_expiries = *expired_count > 0 || !kept_keys.is_empty() || !unnotified.is_empty();
+        let expiries = has_expiries.then(|| tuple([expired_count.term(), kept_keys.term(), unnotified.term()]));
+        let live = [redis.watches.term(), redis.subscriptions.term(), redis.blocked.term()];
+        (stored, tuple(live.into_iter().chain(expiries)))
     }
 
     fn request(command: &Term) -> Option<Request> {
@@ -102,51 +123,44 @@ impl Hosted for Redis {
 
     /// The clients that wait in a pop must not see the lists in the middle of a script.
     fn serve_in_script(&mut self, session: Session, request: &Request) -> Effects<Reply> {
-        let expiries = self.expire_overdue();
-        let reply = self.run(&session, request, &mut Self::call_without_waiting);
-        expiries.followed_by(self.announce(vec![(session, reply)].into()))
+        let expiries = self.redis.expire_overdue();
+        let reply = self.redis.run(&session, request, &mut Redis::call_without_waiting);
+        let effects = expiries.followed_by(self.redis.announce(vec![(session, reply)].into()));
+        self.within_budget(Some(session.client()), effects)
     }
 
     /// A transaction has several commands. After the last one, a client that waits may pop what was just pushed.
     fn stages(&self, session: Session, request: &Request) -> Vec<Term> {
         let mut stages = Vec::new();
         // `run` lacks this command, which changes no key.
-        if matches!(request, Request::Command(words) if words.first().is_some_and(|it| it.upper() == "SUBSCRIBE")) {
+        if name_of(request).as_deref() == Some("SUBSCRIBE") {
             return stages;
         }
 
-        self.clone().run(&session, request, &mut |redis, command| {
+        self.redis.clone().run(&session, request, &mut |redis, command| {
             let executed = redis.call_without_waiting(command);
-            stages.push(redis.save().0);
+            stages.push(dict([("data", redis.keys.data.term())]));
             executed
         });
         stages
     }
 
     fn catch_up(&mut self) -> Effects<Reply> {
-        self.expire_overdue()
+        let effects = self.redis.expire_overdue();
+        self.within_budget(None, effects)
     }
 
     fn end_script(&mut self) -> Effects<Reply> {
-        self.finish(None)
+        let effects = self.redis.finish(None);
+        self.within_budget(None, effects)
     }
 
-    /// The two halves of an expiry whose notice comes late. The node has the timers.
-    fn choose(&mut self, option: &Term) -> Option<Effects<Reply>> {
-        match tagged(option)? {
-            ("ExpireSilently", [key]) => {
-                let timers = self.expire_key(&Word::read(key)?).timers;
-                Some(Effects { timers, ..Effects::default() })
-            }
-            ("Notify", [key]) => Some(self.notify_of(Word::read(key)?)),
-            _ => None,
-        }
+    fn check(&self, request: &Request) {
+        refuse_twins(&self.redis, commands(request));
     }
 
-    fn caveats(&self, request: Option<&Request>, _: &[(Session, Reply)]) -> Vec<Caveat> {
-        Caveat::those([(
-            request.into_iter().flat_map(commands).any(|command| orders_tokens(self, command)),
-            Caveat::FixedOrder("other orders of unique tokens that have equal scores in a sorted set"),
-        )])
+    fn fixed_order(&self, request: &Request) -> Option<Note> {
+        let is_fixed = commands(request).iter().any(|command| orders_tokens(&self.redis, command));
+        is_fixed.then_some(Note::FixedOrder("other orders of unique tokens that have equal scores in a sorted set"))
     }
 }

@@ -9,11 +9,11 @@ use super::Session;
 use crate::plain::plain;
 
 /// The sessions of a store whose clients make calls. `R` is a reply, `N` a client's name for a session, and `C` a call.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, quorate::Rename)]
 pub struct Calls<R, N, C>(BTreeMap<Session, Line<R, N, C>>);
 
 /// Invariant: there are no calls, or no replies.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, quorate::Rename)]
 struct Line<R, N, C> {
     /// `None` for a session that ends with its only call.
     name: Option<N>,
@@ -24,8 +24,7 @@ struct Line<R, N, C> {
 }
 
 /// Whether the client still has the connection of a session.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-#[cfg_attr(not(feature = "python"), expect(dead_code, reason = "only the stores in Python have lingering sessions"))]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) enum Phase {
     #[default]
     Open,
@@ -58,13 +57,11 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
         self.of(client).find_map(|(session, other)| (other == Some(name)).then_some(session))
     }
 
-    #[cfg(feature = "python")]
     pub(crate) fn is_named(&self, session: Session) -> bool {
         self.0.get(&session).is_some_and(|line| line.name.is_some())
     }
 
     /// Takes a session from its client. Returns its calls.
-    #[cfg(feature = "python")]
     pub(crate) fn detach(&mut self, session: Session, phase: Phase) -> VecDeque<C> {
         let Some(line) = self.0.get_mut(&session) else { return VecDeque::new() };
         line.phase = phase;
@@ -73,7 +70,6 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
     }
 
     /// A session that is [ending](Phase::Ending), and whose command has its reply.
-    #[cfg(feature = "python")]
     pub(crate) fn next_ended(&self) -> Option<Session> {
         self.0.iter().find(|(_, line)| line.phase == Phase::Ending && !line.unread.is_empty()).map(|(it, _)| *it)
     }

@@ -3,7 +3,7 @@
 //! Source: etcd's API reference (KV, Watch, Lease). `quorate conform etcd` compares the model with the server.
 //! Requests are linearizable, and acknowledged writes survive a restart, which gives each lease its whole time again.
 //!
-//! Not modelled: reads of an old revision, compaction, nested transactions, `LeaseTimeToLive`, and elections.
+//! Not modelled: reads of an old revision, nested transactions, `LeaseTimeToLive`, and elections.
 //! Revisions grow with each write, so a protocol that writes forever has infinitely many states.
 
 use std::cmp::Ordering;
@@ -18,7 +18,7 @@ pub use crate::etcd::Lease;
 use crate::plain::plain;
 
 /// A key with its value.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub struct KeyValue {
     /// The key.
@@ -36,7 +36,7 @@ pub struct KeyValue {
 }
 
 /// Some keys.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Range {
     /// One key.
@@ -55,7 +55,7 @@ impl Range {
 }
 
 /// One operation of a transaction.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Operation {
     /// Reads keys, in their order.
@@ -67,7 +67,7 @@ pub enum Operation {
 }
 
 /// What a condition compares with. For a missing key the numbers are 0, and each condition on its value is false.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Target {
     /// [`KeyValue::value`].
@@ -81,7 +81,7 @@ pub enum Target {
 }
 
 /// How a key must compare with a [`Target`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub enum Relation {
     /// `==`.
     Equal,
@@ -94,7 +94,7 @@ pub enum Relation {
 }
 
 /// What a client sends.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Request {
@@ -129,7 +129,7 @@ impl From<Operation> for Request {
 }
 
 /// A reply, or an event of a watch.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Reply {
@@ -154,10 +154,12 @@ pub enum Reply {
     Put(KeyValue),
     /// An event: a key was deleted in this revision.
     Deleted(Word, u32),
+    /// A watch begins before this revision, which is the oldest that the server still has.
+    Compacted(u32),
 }
 
 /// The state of a cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub struct Etcd {
     pub(crate) keys: BTreeMap<Word, KeyValue>,
@@ -176,7 +178,7 @@ pub struct Etcd {
     pub(crate) history: Option<Vec<Change>>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 pub(crate) struct Change {
     key: Word,
     revision: u32,

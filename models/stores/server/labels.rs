@@ -15,6 +15,8 @@ impl Display for Expiry {
             Self::Visibility(number) => write!(f, "message {number} is visible again"),
             Self::Misses => f.write_str("short polls find their messages from now on"),
             Self::Copy(number) => write!(f, "the last copy of message {number} is due"),
+            Self::Notice(key) => write!(f, "finds that {key} has expired"),
+            Self::Timeout(session) => write!(f, "the timeout of {:?} has passed", session.client()),
             Self::Pop(session) => write!(f, "the blocking pop of {:?} times out", session.client()),
             Self::Session(session) => write!(f, "the session of {:?} expires", session.client()),
         }
@@ -123,6 +125,7 @@ impl Display for etcd::Request {
 impl Display for etcd::Reply {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
+            Self::Compacted(revision) => write!(f, "compacted up to revision {revision}"),
             Self::Txn { revision, succeeded, found } => {
                 write!(f, "{} at revision {revision}", if *succeeded { "ok" } else { "compare failed" })?;
                 found.iter().flatten().try_for_each(|found| write!(f, ", found {found}"))

@@ -28,9 +28,9 @@ pub mod zookeeper;
 
 #[doc(hidden)]
 pub use self::calls::Calls;
-#[cfg(feature = "python")]
 pub(crate) use self::calls::Phase;
 pub use self::choices::{Offers, Step};
+pub(crate) use self::store::Note;
 pub use self::store::{Effects, Expiry, Store};
 pub use self::word::Word;
 pub use crate::sql::Session;

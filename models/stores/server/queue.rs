@@ -31,7 +31,7 @@ use crate::text::note;
 const ANY_TIME_MS: u64 = 0;
 
 /// What a client sends. Times are in milliseconds.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Request {
@@ -48,7 +48,7 @@ pub enum Request {
 }
 
 /// What the queue sends.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Reply {
@@ -67,7 +67,7 @@ plain! {
 }
 
 /// Short polls may miss any number of times, but not forever. Otherwise no loop of them would ever get a message.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 pub(crate) enum Misses {
     #[default]
     NotYet,
@@ -77,7 +77,7 @@ pub(crate) enum Misses {
 }
 
 /// What the choices of a standard queue depend on.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 pub(crate) struct Races {
     is_off: bool,
     /// The short polls that have no answer yet, oldest first, each with its visibility timeout.
@@ -92,7 +92,7 @@ pub(crate) struct Races {
 }
 
 /// The state of a queue.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub struct Queue {
     pub(crate) messages: BTreeMap<u32, Word>,

@@ -4,11 +4,13 @@ use std::fmt::Display;
 use std::ops::RangeInclusive;
 
 use quorate::__private::stores::Roles;
+use quorate::Id;
 use quorate::short::Context;
 use serde::Serialize;
 
 use super::choices::{Kind, Offers, Step};
 use super::word::Word;
+use super::zookeeper::Event;
 use crate::etcd;
 use crate::objects::{self, Bucket, Content};
 use crate::plain::plain;
@@ -78,10 +80,17 @@ pub enum Expiry {
     Misses,
     /// The last copy of this acknowledged message is deleted, or comes again.
     Copy(u32),
+    /// Redis finds that this key has expired, and notifies its subscribers.
+    Notice(Word),
+    /// The timeout of a session of ZooKeeper has passed. It expires at the next tick of the server.
+    Timeout(Session),
 }
 
 plain! {
-    enum Expiry { Key(key), Lease(lease), Visibility(number), Pop(session), Session(session), Misses, Copy(number) }
+    enum Expiry {
+        Key(key), Lease(lease), Visibility(number), Pop(session), Session(session), Misses, Copy(number), Notice(key),
+        Timeout(session)
+    }
 }
 
 /// What a store does besides changing its state.
@@ -98,6 +107,26 @@ pub struct Effects<R, S = Session> {
     pub timers: Vec<(Expiry, Option<RangeInclusive<u64>>)>,
     /// The changes of the store's choices. A role with a database or a queue must [`offer`](Self::offer) them.
     pub offers: Offers,
+    pub(crate) notes: Vec<Note>,
+}
+
+/// What a [service](crate::service) reports of a step, besides its replies and timers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Note {
+    /// A message of ZooKeeper that answers no call. With an id, it concerns only that session of the client.
+    Event { client: Id, session_id: Option<Word>, event: Event },
+    /// The step could have noticed a race that the store [does not have yet](crate::service::Setting::has_all_races).
+    WithholdsRaces,
+    /// A client has left more behind than [`late`](crate::service::Setting::late) allows.
+    PassesLate,
+    /// A run has reached a bound that the model has not set.
+    DefaultBound(&'static str),
+    /// The real server could have continued in a way that the model has left out.
+    NotExplored(&'static str),
+    /// The reply has one of several orders that the real server may give.
+    FixedOrder(&'static str),
+    /// Words for the step in a run.
+    Remark(&'static str),
 }
 
 impl<R> Effects<R> {
@@ -139,7 +168,7 @@ impl<R, S> Default for Effects<R, S> {
 
 impl<R, S> From<Vec<(S, R)>> for Effects<R, S> {
     fn from(replies: Vec<(S, R)>) -> Self {
-        Self { replies, timers: Vec::new(), offers: Offers::default() }
+        Self { replies, timers: Vec::new(), offers: Offers::default(), notes: Vec::new() }
     }
 }
 
@@ -149,6 +178,7 @@ impl<R, S> Effects<R, S> {
         self.replies.extend(later.replies);
         self.timers.extend(later.timers);
         self.offers.append(later.offers);
+        self.notes.extend(later.notes);
         self
     }
 

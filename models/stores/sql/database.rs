@@ -398,8 +398,22 @@ impl Database {
     }
 }
 
-#[cfg(feature = "python")]
 impl Database {
+    /// Fails the statement of a session. `None` unless it waits for a lock: any other statement ends by itself.
+    pub(crate) fn cancel(
+        &mut self,
+        session: Session,
+        rules: Rules,
+        functions: &mut Functions<'_>,
+    ) -> Option<Vec<(Session, Reply)>> {
+        let index = self.waiting.iter().position(|pending| pending.session == session && pending.blocker.is_some())?;
+        self.waiting.remove(index);
+
+        let mut replies = vec![(session, self.finish(session, Err(Error::QueryCanceled), rules))];
+        replies.extend(self.run_all(rules, functions));
+        Some(replies)
+    }
+
     /// Lets a session exist until it is closed, even while it holds nothing.
     pub(crate) fn connect(&mut self, session: Session) {
         self.connected.insert(session);

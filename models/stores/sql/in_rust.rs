@@ -4,10 +4,9 @@ use quorate::model::{CountDown, Refusal};
 
 use super::database::Database;
 use super::order::Order;
-use super::query::{Verb, Waiting};
-use super::rules::{Observers, Races, Rules};
+use super::rules::{Observers, Rules};
 use super::session::Session;
-use super::statement::{Isolation, Reply, Statement};
+use super::statement::{Reply, Statement};
 use super::steps::Step;
 use super::value::{Row, Value};
 
@@ -19,15 +18,6 @@ type Replies = Vec<(Session, Reply)>;
 
 fn no_functions(_: Value, _: &Row, _: Option<u32>) -> Value {
     unreachable!("a statement that is built in Rust has no functions")
-}
-
-/// Whether a statement can notice a single write of another session before that commits.
-fn observes_single_writes(statement: &Statement) -> bool {
-    match statement {
-        Statement::Begin(isolation) => *isolation != Isolation::ReadCommitted,
-        Statement::Rows(access) => matches!(access.verb, Verb::SelectForUpdate(Waiting::SkipLocked | Waiting::NoWait)),
-        _ => false,
-    }
 }
 
 /// A database has no deadlines. It only notes that time passes while a statement waits.
@@ -49,7 +39,7 @@ impl Database {
     /// [without races](Self::without_races). `Store::serve` explores all outcomes.
     pub fn execute(&mut self, session: impl Into<Session>, statement: impl Into<Statement>) -> Replies {
         let statement = statement.into();
-        if !self.lacks_races && observes_single_writes(&statement) {
+        if !self.lacks_races && Observers::of(&statement) != Observers::None {
             Refusal::new(SEVERAL_OUTCOMES).raise();
         }
 
@@ -81,7 +71,7 @@ impl Database {
         if self.lacks_races {
             return Rules::default();
         }
-        Rules { races: Races::All, observers, any_order_max: usize::MAX, orders_selects: true, ticks: None }
+        Rules { observers, ..Rules::IN_RUST }
     }
 
     /// Runs a statement until it ends, waits, or has one of the [choices](Self::choices).

@@ -136,6 +136,7 @@ impl Display for Error {
         let text = match self {
             Self::SerializationFailure => "could not serialize",
             Self::Deadlock => "deadlock",
+            Self::QueryCanceled => "cancelled",
             Self::UniqueViolation => "duplicate key",
             Self::LockNotAvailable => "row is locked",
             Self::InFailedTransaction => "transaction has failed",

@@ -59,7 +59,7 @@ pub(crate) struct SortKey {
 
 impl Statement {
     /// The `ORDER BY` of a statement that is built in Rust.
-    pub(super) fn sort_keys(&self) -> &'static [SortKey] {
+    pub(crate) fn sort_keys(&self) -> &'static [SortKey] {
         if matches!(self, Self::Rows(access) if access.is_by_id) { &[SortKey::ID] } else { &[] }
     }
 }

@@ -111,7 +111,6 @@ impl Tables {
         self.0.values().flatten().any(|version| version.writer() == Some(session))
     }
 
-    #[cfg(feature = "python")]
     pub(super) fn is_held_by_other(&self, table: &'static str, id: Value, session: Session) -> bool {
         let holders = self.0.get(&(table, id)).into_iter().flatten().flat_map(|it| [it.locked_by, it.writer()]);
         holders.flatten().any(|holder| holder != session)

@@ -2,12 +2,12 @@
 //!
 //! A race needs a caller that chooses among [steps](super::steps).
 
-#![cfg_attr(not(feature = "python"), allow(dead_code, reason = "only models in Python have the milder rules"))]
-
+use super::query::{Verb, Waiting};
+use super::statement::{Isolation, Statement};
 use crate::plain::plain;
 
 /// The settings of one call.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) struct Rules {
     pub(crate) races: Races,
     pub(crate) observers: Observers,
@@ -19,13 +19,24 @@ pub(crate) struct Rules {
     pub(crate) ticks: Option<u32>,
 }
 
+impl Rules {
+    /// A model in Rust has every order of rows, and no clock.
+    pub(crate) const IN_RUST: Self = Self {
+        races: Races::All,
+        observers: Observers::None,
+        any_order_max: usize::MAX,
+        orders_selects: true,
+        ticks: None,
+    };
+}
+
 /// What can happen in more than one way.
-#[derive(Clone, Copy, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) enum Races {
     /// A statement runs until it ends or waits.
     #[default]
     None,
-    /// A write locks its rows one by one. The files of version 0.9 have these rules.
+    /// A write locks its rows one by one.
     OfWrites,
     /// So does `SELECT FOR UPDATE`. Waiting statements race, a deadlock has any victim, and locks on whole tables may
     /// fail a serializable transaction.
@@ -35,7 +46,7 @@ pub(crate) enum Races {
 /// The statements of a model that can notice a single statement between its writes and its commit.
 ///
 /// Any other statement waits for the commit or ignores the writes, as if it had come later or earlier.
-#[derive(Clone, Copy, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, quorate::Rename)]
 pub(crate) enum Observers {
     #[default]
     None,
@@ -43,6 +54,20 @@ pub(crate) enum Observers {
     OfLocks,
     /// A transaction that keeps its snapshot fails after the wait, also at a new row.
     OfWrites,
+}
+
+impl Observers {
+    /// What this statement can notice.
+    pub(crate) fn of(statement: &Statement) -> Self {
+        match statement {
+            Statement::Begin(isolation) if *isolation != Isolation::ReadCommitted => Self::OfWrites,
+            Statement::Rows(access) => match access.verb {
+                Verb::SelectForUpdate(Waiting::SkipLocked | Waiting::NoWait) => Self::OfLocks,
+                _ => Self::None,
+            },
+            _ => Self::None,
+        }
+    }
 }
 
 plain! {

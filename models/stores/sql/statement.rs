@@ -109,6 +109,8 @@ pub enum Error {
     InFailedTransaction,
     /// `25001`: `BEGIN` names another level for a transaction that has run a statement.
     ActiveTransaction,
+    /// `57014`: the client has cancelled a statement that waited for a lock.
+    QueryCanceled,
 }
 
 impl Error {
@@ -117,6 +119,7 @@ impl Error {
         match self {
             Self::SerializationFailure => "40001",
             Self::Deadlock => "40P01",
+            Self::QueryCanceled => "57014",
             Self::UniqueViolation => "23505",
             Self::LockNotAvailable => "55P03",
             Self::InFailedTransaction => "25P02",
@@ -132,5 +135,5 @@ plain! {
     enum Reply {
         Begun, Committed, RolledBack, Rows(rows), Count(count), Locked(flag), Unlocked(flag), Error(error), LargeCount(count)
     }
-    enum Error { SerializationFailure, Deadlock, UniqueViolation, LockNotAvailable, InFailedTransaction, ActiveTransaction }
+    enum Error { SerializationFailure, Deadlock, UniqueViolation, LockNotAvailable, InFailedTransaction, ActiveTransaction, QueryCanceled }
 }

@@ -6,11 +6,9 @@ use super::database::Database;
 use super::order::Order;
 use super::pending::Pending;
 use super::query::Functions;
-#[cfg(feature = "python")]
 use super::query::{Access, Verb};
 use super::rules::Rules;
 use super::session::Session;
-#[cfg(feature = "python")]
 use super::statement::Statement;
 use super::statement::{Error, Isolation, Reply};
 use super::value::Value;
@@ -104,7 +102,6 @@ impl Database {
     ///
     /// Nothing shows the progress of a write before such a conflict. So if any run has one, a run has it before the write
     /// has taken its first row.
-    #[cfg(feature = "python")]
     pub(crate) fn omits_orders(&self, arriving: Option<(Session, &Statement)>) -> bool {
         self.waiting.iter().any(|pending| {
             let Statement::Rows(access) = &pending.statement else { return false };
@@ -118,7 +115,6 @@ impl Database {
     }
 }
 
-#[cfg(feature = "python")]
 fn may_lock(statement: &Statement, table: &str, id: Value) -> bool {
     let has_row = |access: &Access| access.table == table && access.id.is_none_or(|only| only == id);
     matches!(statement, Statement::Rows(access) if access.verb != Verb::Select && has_row(access) && access.admits(id))

@@ -150,6 +150,12 @@ impl<'a, P: Roles> Context<'a, P> {
         sender
     }
 
+    /// Makes `store` the sender, for the handler to which the client of a ready-made store passes a result.
+    #[doc(hidden)]
+    pub fn set_sender(&mut self, store: Id) {
+        self.origin = Origin::Sender(store);
+    }
+
     /// Sends a message.
     pub fn send(&mut self, to: Id, msg: P::Msg) {
         self.effects.send(to, msg);

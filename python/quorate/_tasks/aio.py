@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import wraps
 
 from .._context import emit, refuse
-from .._environment import milliseconds, settings
+from .._environment import milliseconds
 from .._frames import Advance, AsyncGenerator, Ready, Resumable, loose, model_place, refuse_at, resumable
 from .calls import Call
 from .task import Task
@@ -100,7 +100,7 @@ class _Gather(Wait):
 
     def note_failure(self, future: Future) -> None:
         failed = self._failed()
-        is_overtaking = len(failed) > 1 and failed[0] is future and not settings.has_former_orders()
+        is_overtaking = len(failed) > 1 and failed[0] is future
         if is_overtaking and repr(future.error) != repr(failed[1].error):
             self.earliest = next(place for place, it in enumerate(self.futures) if it is failed[1])
 

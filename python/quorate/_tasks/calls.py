@@ -144,7 +144,7 @@ def note_use(value: Value) -> Value:
 
 def watched(work: Any) -> Any:
     """Surrounds the argument of a `spawn` whose result is not kept. A call stays open, to raise its exception."""
-    if type(work) is Call and not settings.has_former_orders():
+    if type(work) is Call:
         work.is_detached = True
     return work
 
@@ -195,7 +195,7 @@ class _Quorum(Asking):
         if not len(self.answers) < self.need <= len(self.answers) + self.left:
             running.loop.calls.abandon(self)
             self.settle(list(self.answers) if len(self.answers) >= self.need else None, None)
-            if self.value and not settings.has_former_orders():
+            if self.value:
                 open_orders.add(self.value)
             self.answers, self.need, self.left = (), 0, 0
 
@@ -230,6 +230,8 @@ class Calls:
         """The open calls that are beyond the bound. No answer comes, so their tags are free once they are abandoned."""
         self.begun: list[tuple[Asking, Any, dict[str, Any]]] = []
         """The calls that wait for the position of their task, each with its receiver and its request."""
+        self.sent: set[Key] = set()
+        """The calls that this step has sent."""
 
     def begin(self, asking: Asking, to: Any, request: dict[str, Any]) -> None:
         self.begun.append((asking, to, request))
@@ -247,9 +249,9 @@ class Calls:
                 self._hang_up(key)
         asking.keys = asking.retries = ()
 
-    def give_up(self, key: Key, is_in_flight: bool) -> None:
+    def give_up(self, key: Key, is_in_flight: bool, error: Exception | None = None) -> None:
         """Fails one call. If its request may still arrive, its tag stays in use."""
-        self.close(key, None, lost_connection(key[0]))
+        self.close(key, None, error or lost_connection(key[0]))
         if is_in_flight:
             self.open[key] = None
 
@@ -287,6 +289,7 @@ class Calls:
         to, tag, *rest = key
         ((name, fields),) = request.items()
         self.open[key] = asking
+        self.sent.add(key)
         stamp = (running.loop.restarts, *rest) if rest else running.loop.restarts
         hidden = {**({"~id": encode(stamp)} if stamp else {}), **({EXCESS: True} if key in self.excess else {})}
         emit("send", to._id, {name: {**fields, "await": encode(tag), **hidden}})

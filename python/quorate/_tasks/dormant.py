@@ -9,7 +9,6 @@ So a step may see a loop without some tasks and their calls. Code that depends o
 
 from __future__ import annotations
 
-from .._environment import settings
 from .._values import decode, encode
 from .names import task_of
 from .sessions import of_tasks, task_of_session
@@ -38,7 +37,7 @@ def dormant_groups(loop: Any, writer: Writer) -> list[set[Key]]:
     """The keys in each group, once `writer` has written the loop. They include the keys in the tags of its calls."""
     idle = {key for key, task in loop.tasks.items() if _is_idle(task, writer.node)}
     # The client library of a store looks at all open calls.
-    if not idle or loop.clients or writer.node._is_store or settings.has_former_names():
+    if not idle or loop.clients or writer.node._is_store:
         return []
     ties = [*writer.ties, *((key, key if key in idle else None) for key in loop.tasks)]
     # A later task with the same key must see that the name is held.

@@ -8,7 +8,6 @@ lost, or its receiver is down, the run is one of the real program. The run is cu
 from __future__ import annotations
 
 from .._context import context
-from .._environment import settings
 from .._values import canonical, decode
 from .calls import EXCESS, bound_passed, bound_reached
 from .names import place_of
@@ -73,7 +72,7 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
             to, message = arguments
             ((call, sent),) = message.items()
             # A session has the name of its task, and no task is kept for this request.
-            if call == RETURN or "await" not in sent or _opens_session(to, sent) and not settings.has_former_rules():
+            if call == RETURN or "await" not in sent or _opens_session(to, sent):
                 return None
             sent.pop(SLOT, None)
             effects.append(["send", to, {call: {**sent, EXCESS: True}}])

@@ -27,9 +27,8 @@ if TYPE_CHECKING:
     from .names import Key, Origin
     from .writer import Writer
 
-_OF_STORES = ("leftovers", "slow_steps")
 _OF_TASKS = ("tokens", "ranks", "clients", "closed_sessions", "choices", "action_counts")
-COUNTS = ("restarts", "ticks", *_OF_TASKS, *_OF_STORES)
+COUNTS = ("restarts", "ticks", "timeouts", *_OF_TASKS)
 """The attributes of a loop that are plain values."""
 
 TASKS_MAX = 64
@@ -40,7 +39,7 @@ CANCELLED_MAX = 1
 def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
     """Starts a coroutine or a call beside the running code. The result can be awaited and cancelled."""
     task: Any = current_loop().spawn(work, name, may_outlive=True)
-    if type(task) is Call and not task.is_done and not settings.has_former_orders() and (place := model_place()):
+    if type(task) is Call and not task.is_done and (place := model_place()):
         task.spawned_at = context.files[place[0]], place[1]
     return task  # type: ignore[no-any-return]
 
@@ -73,10 +72,8 @@ class Loop:
         self.choices: dict[str, Any] = {}
         """The options of each open `self.choose`, or their digest, by its key."""
         self.action_counts: dict[str, int] = {}
-        self.leftovers: frozenset[Any] = frozenset()
-        """In a store: the requests and sessions of lost connections, each with its count."""
-        self.slow_steps: frozenset[Any] = frozenset()
-        """In a store: the steps of commands that wait for a timer."""
+        self.timeouts = 0
+        """The calls that have timed out in a pause of their store."""
 
     def write(self, writer: Writer) -> dict[str, Any]:
         """The loop as a part of the state of its node."""
@@ -125,11 +122,11 @@ class Loop:
         """For the next session of the running task. Runs do not show an origin, which moves with every edit."""
         key = running.task.key
         task = (*key[:3], Opaque(encode(key))) if origin_of(key) else key
-        return self.restarts, task, self.closed_sessions.get(_counted_with(key), 0), *purpose
+        return self.restarts, task, self.closed_sessions.get(key, 0), *purpose
 
     def retire_session(self, name: tuple[Any, ...]) -> None:
         """Makes sure that no later session gets this name."""
-        key = _counted_with(task_of_session(name))
+        key = task_of_session(name)
         self.closed_sessions[key] = self.closed_sessions.get(key, 0) + 1
 
     def ordered(self) -> list[Task]:
@@ -332,11 +329,6 @@ def _maps(**maps: list[Any]) -> dict[str, Any]:
 
 def _are_alike(one: Key, other: Key) -> bool:
     return one[:2] == other[:2] and origin_of(one) == origin_of(other)
-
-
-def _counted_with(key: Key) -> Key:
-    """Version 0.4 has one count of closed sessions for all tasks."""
-    return MAIN if settings.has_former_names() else key
 
 
 def choice_key(key: Key) -> str:

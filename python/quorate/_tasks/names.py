@@ -15,7 +15,6 @@ The numbers alone keep names apart: each is the lowest that is free. So the othe
 
 from __future__ import annotations
 
-from .._environment import settings
 from .._values import NodeId
 
 TYPE_CHECKING = False
@@ -33,7 +32,7 @@ _CALLERS_MAX = 3
 
 
 def task_key(name: str, sender: Any, number: int, origin: Origin) -> Key:
-    return (name, sender, number, origin) if origin and not settings.has_former_names() else (name, sender, number)
+    return (name, sender, number, origin) if origin else (name, sender, number)
 
 
 def origin_of(key: Key) -> Origin:
@@ -73,7 +72,7 @@ def _callers(tag: Tag) -> list[Key]:
 
 def call_tag(place: str, number: int, key: Key | None) -> Tag:
     text = f"{place}#{number}" if number else place
-    return text if key is None or key == MAIN or settings.has_former_names() else (text, key)
+    return text if key is None or key == MAIN else (text, key)
 
 
 def read_tag(place: str, number: int, signature: str, key: Key) -> Tag:

@@ -15,8 +15,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-_OF_REDIS = {"EXISTS", "GET", "HEXISTS", "HGET", "HGETALL", "HLEN", "LLEN", "LRANGE", "MGET", "PING", "SCARD"}
-_OF_REDIS |= {"SISMEMBER", "ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZRANK", "ZREVRANGE", "ZREVRANK", "ZSCORE"}
 _FUNCTIONS = {"abs", "all", "any", "bool", "dict", "enumerate", "frozenset", "int", "isinstance", "len", "list", "max"}
 _FUNCTIONS |= {"min", "next", "range", "reversed", "set", "sorted", "str", "sum", "tuple", "zip"}
 _METHODS = {"copy", "count", "endswith", "get", "index", "items", "keys", "startswith", "values"}
@@ -39,18 +37,14 @@ def classify(role: Any, name: str, fields: dict[str, Any]) -> Read | None:
         return Read([name, fields], runs_model=True) if _only_reads(role, handler) else None
     if name != "Execute" or fields.get("session") is not None or not handler.__module__.startswith("quorate."):
         return None
+    if not role._classify(fields)["is_read"]:
+        return None
     match role._kind, decode(fields["request"]):
-        case "redis", (str(command), *_) if command.upper() in _OF_REDIS:
-            return Read()
-        case "etcd", ("Txn", _, success, failure) if all(it[0] == "Get" for it in (*success, *failure)):
-            return Read()
-        case "bucket", (name, _) if name == "Get" or name == "List" and not role._has_pages:
-            return Read()
-        case "sql", ("Rows", ("Select",), _, _, _, function, *_):
-            return Read(fields, runs_model=True) if function else Read()
-        case "zookeeper", ((_, _, session_number), ("Children" | "Exists" | "Get", _, False)):
+        case "sql", ("Rows", _, _, _, _, function, *_) if function:
+            return Read(fields, runs_model=True)
+        case "zookeeper", ((_, _, session_number), _):
             return Read(session_number)
-    return None
+    return Read()
 
 
 @cache

@@ -12,6 +12,9 @@ the lower of the client's setting and the faults of the check.
 
 A partition outlasts any number of repeats. Where one is possible, a timer lets the client give up a repeated call.
 In timed mode the client pauses before a repeat.
+
+A client also repeats a call after its own timeout, and leaves the first attempt in flight. That takes a pause of the
+store, or in timed mode a slow network. `models/stores/service/clients.rs` has the settings of each client.
 """
 
 from __future__ import annotations
@@ -19,7 +22,10 @@ from __future__ import annotations
 from .._context import emit
 from .._environment import settings
 from .._order import Set, items_of
-from .._values import Opaque, encode
+from .._values import Opaque, encode, known
+from .names import call_tag, place_of, task_of
+from .reads import classify
+from .waits import current_loop
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,27 +38,54 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
     Retry = tuple[Key, Opaque, int, bool]
     """A call, its request, how often its connection was lost, and whether the client pauses before it repeats it."""
+    Timer = tuple[str, Key, tuple[int, int]]
+    """A name, a call, and the bounds of its time. With 0 for both it may fire at any moment."""
 
-GIVE_UP, REPEAT = "give up", "repeat call"
-"""The timers at which a client ends a repeated call, or its pause. No handler has such a name."""
+GIVE_UP, REPEAT, TIME_OUT = "give up", "repeat call", "time out"
+"""The timers at which a client ends a repeated call, its pause, or one attempt. No handler has such a name."""
+
+
+@known
+class ReadTimeout(Exception):
+    """The client has given up on a silent server. The call may have taken effect, or may do so later.
+
+    It stands for `redis.TimeoutError` and botocore's `ReadTimeoutError`. Like those it is no `ConnectionError`.
+    """
 
 
 def _repeats_max(store: Any) -> int:
-    return min(store._role._retries, settings.resets()) if store._role._is_store else 0
+    client = store._role._client()
+    timeouts_max = client.retries if client.timeouts_max is None else client.timeouts_max
+    return int(min(client.retries, settings.resets() + timeouts_max))
+
+
+def _in_ticks(ms: int) -> tuple[int, int]:
+    """The ticks around a time of the client, which should not make the model's own tick shorter."""
+    tick_ms = settings.tick_ms or 1
+    return ms // tick_ms * tick_ms, -(-ms // tick_ms) * tick_ms
 
 
 def _pause_ms(store: Any, count: int) -> int:
-    """The longest pause after `count` repeats, in whole seconds. A shorter one would need a tick as short."""
-    pauses = [store._role._backoff_ms(it) for it in range(store._role._retries)]
-    # The attempts that a server refuses while it is down are left out, so the first pause has their time.
-    ms = sum(pauses) if not count and settings.may_crash_store() else pauses[count]
-    return (ms + 500) // 1000 * 1000
+    """The longest pause after `count` repeats."""
+    return _in_ticks(store._role._client().pauses_ms[count])[1]
+
+
+def _can_time_out(store: Any, request: Json) -> bool:
+    """Whether the client has a timeout for this request that the check can reach, and that others could notice."""
+    ((name, fields),) = request.items()
+    client = store._role._client()
+    if client.timeouts_max == 0 or name in store._role._blocking or fields.get("session") is not None:
+        return False
+    return not (client.retries and classify(store._role, name, fields))
 
 
 def may_repeat(peer: Any, request: Json) -> bool:
     """A session ends with its connection, so only its first request can be repeated."""
     (fields,) = request.values()
-    return bool(_repeats_max(peer)) and (fields.get("session") is None or fields.get("opens") == "again")
+    if not peer._role._is_store:
+        return False
+    is_first = fields.get("session") is None or fields.get("opens") == "again"
+    return bool(settings.resets() and _repeats_max(peer)) and is_first or _can_time_out(peer, request)
 
 
 def keep(asking: Asking, key: Key, request: Json, count: int = 0, pauses: bool = False) -> None:
@@ -98,29 +131,61 @@ def on_timer(calls: Calls, name: str, key: Key) -> None:
     _, request, count, pauses = kept
     if name == GIVE_UP:
         calls.give_up(key, is_in_flight=not pauses)
+    elif name == TIME_OUT:
+        _time_out(calls, key, asking, request.json, count)
     else:
         keep(asking, key, request.json, count)
         calls.send(key, asking, request.json)
 
 
-def timers(calls: Calls) -> set[tuple[str, Key, int]]:
-    """The timers that must be set, each with its call and its longest time. With 0 it may fire at any moment."""
-    found = set()
-    for asking in calls.open.values() if settings.resets() else ():
-        for key, _, count, pauses in _kept(asking):
+def _time_out(calls: Calls, key: Key, asking: Asking, request: Json, count: int) -> None:
+    """The attempt keeps its tag until its answer has come, so the next one gets another."""
+    store, tag, *identity = key
+    client = store._role._client()
+    current_loop().timeouts += client.timeouts_max is not None
+    if count >= client.retries:
+        calls.give_up(key, is_in_flight=True, error=ReadTimeout(f"{store} does not answer"))
+        return
+
+    keys = ((store, call_tag(place_of(tag), number, task_of(tag)), *identity) for number in range(len(calls.open) + 1))
+    repeated = next(it for it in keys if it not in calls.open)
+    calls.open[key] = None
+    asking.keys.discard(key)
+    asking.keys.add(repeated)
+    keep(asking, repeated, request, count + 1)
+    calls.send(repeated, asking, request)
+
+
+def timers(calls: Calls) -> set[Timer]:
+    """The timers that must be set."""
+    found: set[Timer] = set()
+    for asking in calls.open.values():
+        for key, request, count, pauses in _kept(asking):
+            client = key[0]._role._client()
+            has_budget = client.timeouts_max is None or current_loop().timeouts < client.timeouts_max
             if pauses:
-                found.add((REPEAT, key, _pause_ms(key[0], count - 1)))
+                found.add((REPEAT, key, (0, _pause_ms(key[0], count - 1))))
+            elif has_budget and key not in calls.excess and _can_time_out(key[0], request.json):
+                found.add((TIME_OUT, key, _in_ticks(client.timeout_ms) if settings.is_timed() else (0, 0)))
             if count and settings.has_partitions():
-                found.add((GIVE_UP, key, 0))
+                found.add((GIVE_UP, key, (0, 0)))
     return found
 
 
-def update_timers(before: set[tuple[str, Key, int]], calls: Calls) -> None:
+def _event(name: str, key: Key) -> Json:
+    """Without a clock, no call has to time out."""
+    is_optional = name == TIME_OUT and not settings.is_timed()
+    return {name: {"~call": encode(key), **({"~optional": True} if is_optional else {})}}
+
+
+def update_timers(before: set[Timer], calls: Calls) -> None:
     after = timers(calls)
     for name, key, _ in sorted(before - after, key=repr):
-        emit("cancel_timer", {name: {"~call": encode(key)}})
-    for name, key, ms in sorted(after - before, key=repr):
-        emit("set_timer", {name: {"~call": encode(key)}}, 0, ms)
+        emit("cancel_timer", _event(name, key))
+    for timer in sorted(after, key=repr):
+        name, key, bounds = timer
+        if timer not in before or name == TIME_OUT and key in calls.sent:
+            emit("set_timer", _event(name, key), *bounds)
 
 
 def _kept(asking: Asking | None) -> list[Retry]:

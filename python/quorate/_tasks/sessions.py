@@ -8,7 +8,6 @@ name of one of them gets a number then, before its first request leaves.
 from __future__ import annotations
 
 from .._context import context
-from .._environment import settings
 from .._values import Handle, decode, encode, members
 from .names import origin_of
 
@@ -39,8 +38,6 @@ def task_of_session(name: tuple[Any, ...]) -> Key:
 
 def of_tasks(writer: Writer) -> list[tuple[Named, Key | None]]:
     """The sessions that tasks hold, each with the first of those."""
-    if settings.has_former_calls():
-        return []
     return [(value, owner) for value, _, owner in writer.seen.values() if isinstance(value, Named)]
 
 
@@ -54,7 +51,7 @@ def _of_fields(value: Any) -> Iterator[tuple[Named, None]]:
 
 def rename_apart(opened: list[Named], writer: Writer) -> bool:
     """Numbers the sessions of this step whose names are held. Whether there was one."""
-    if not opened or settings.has_former_calls():
+    if not opened:
         return False
     held = [*of_tasks(writer), *_of_fields(writer.node)]
     has_renamed = False

@@ -7,6 +7,7 @@ step, like a script, and calls the others without `await`.
 """
 
 from .. import _context, _mentions
+from .._tasks.retries import ReadTimeout
 from ._bucket import Bucket, ConditionalRequestConflict, NoSuchKey, Object, PreconditionFailed
 from ._etcd import Etcd, KeyValue, LeaseNotFound, RangeResponse, RevisionCompactedError
 from ._queue import Queue
@@ -88,6 +89,7 @@ __all__ = [
     "PreconditionFailed",
     "Queue",
     "RangeResponse",
+    "ReadTimeout",
     "Redis",
     "ResponseError",
     "RevisionCompactedError",

@@ -9,13 +9,11 @@ from .._context import refuse
 from .._environment import settings
 from .._mentions import mentions
 from .._nodes import local
-from .._values import Token, decode, encode, known, tokens
+from .._values import Token, known, tokens
 from ._node import Store, as_list, command, form, incomplete, retried
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import ClassVar
-
     from .._types import Reply
 
 
@@ -67,7 +65,7 @@ def _has_conditions() -> bool:
 
 
 def _require_mention(is_conditional: bool) -> None:
-    if is_conditional and not _has_conditions() and not settings.has_former_orders():
+    if is_conditional and not _has_conditions():
         refuse("the source must show that a write has a condition; pass it as `if_match=` or `if_none_match=`")
 
 
@@ -81,33 +79,25 @@ class Bucket(Store):
     _kind = "bucket"
     _shown_as = {"stored": "objects"}
     _tokens = {"Digest": "the tag of"}
-    _has_conflicts: ClassVar[bool] = False
-    _has_pages: ClassVar[bool] = False
 
     @classmethod
     def _configure(
-        cls, objects: Any = None, retries: int = 2, conflicts: bool = True, pages: bool = True
+        cls, objects: Any = None, retries: int | None = None, conflicts: bool = True, pages: bool = True
     ) -> dict[str, Any]:
         if type(conflicts) is not bool or type(pages) is not bool:
             refuse("`conflicts` and `pages` are True or False")
         tokens.update(cls._tokens)
 
-        rules = {"_has_conflicts": conflicts, "_has_pages": pages}
-        if settings.has_former_orders():
-            rules = {}
-            NoSuchKey.__bases__ = (PreconditionFailed,)
-        return retried(retries) | {
-            "_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})],
-            **rules,
-        }
+        first = [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})]
+        return {"_first_commands": first, "_options": {"conflicts": conflicts, "pages": pages}, **retried(retries)}
+
+    @classmethod
+    def _server_options(cls) -> dict[str, Any]:
+        return {**cls._options, "conflicts": cls._options["conflicts"] and _has_conditions()}
 
     @classmethod
     def _answers_at_once(cls) -> bool:
-        return not (cls._has_conflicts or cls._has_pages)
-
-    @classmethod
-    def _matters_late(cls, request: Any, session: Any) -> bool:
-        return bool(request[0] != "List")
+        return not any(cls._options.values())
 
     @classmethod
     def _label_answer(cls, name: str, value: Any, error: BaseException | None) -> str | None:
@@ -117,13 +107,10 @@ class Bucket(Store):
             return f"returns the tag of {value[1]!r}"
         return super()._label_answer(name, value, error)
 
-    def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
-        # The first contents are there at once.
-        has_conflicts = self._has_conflicts and _has_conditions() and question["action"] != "restart"
-        if has_conflicts and question["action"] == "script" and decode(question["command"])[0] in ("Put", "Delete"):
+    def _execute_now(self, request: Any, caller: Any) -> Any:
+        if self._server_options()["conflicts"] and request[0] in ("Put", "Delete"):
             refuse("a method of `Bucket` writes in one step, so no other write could overlap it; let the client write")
-        rules = has_conflicts, self._has_pages
-        return super()._ask_about_contents({**question, "rules": encode(rules)})
+        return super()._execute_now(request, caller)
 
     @property
     def objects(self) -> dict[str, Any]:

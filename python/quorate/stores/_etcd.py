@@ -5,20 +5,19 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from .._ambient import note_order
-from .._context import context, refuse
+from .._context import refuse
 from .._environment import milliseconds, settings
 from .._mentions import mentions
-from .._nodes import Ref, action, durable, label, local
+from .._nodes import local
 from .._tasks.waits import running
 from .._values import decode, encode, known
-from ._node import Store, as_is, caveat, command, form, incomplete, observed_by, only_remote
+from ._node import Store, as_is, caveat, command, form, incomplete, observed_by, only_remote, take_detour
 from ._pairs import check_uses_as_pairs
 from ._session import Stream, open_stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterable
-    from typing import ClassVar
 
     from .._types import Reply
 
@@ -113,7 +112,6 @@ def _response(reply: Any) -> RangeResponse:
     return RangeResponse(ResponseHeader(reply[1]), tuple(_found(reply, False)), len(reply[2][0]))
 
 
-@form
 def _deleted(reply: Any) -> int:
     return sum(map(len, reply[2]))
 
@@ -171,22 +169,12 @@ def _keeps_history() -> bool:
     return "start_revision" in mentions.keywords
 
 
-def _watch(prefix: Any, existing: bool, start_revision: int | None) -> Any:
+def _watch(keys: tuple[str, Any], existing: bool, start_revision: int | None) -> Any:
     if start_revision is None:
-        return "ListAndWatch" if existing else "Watch", ("Prefix", prefix)
+        return "ListAndWatch" if existing else "Watch", keys
     if existing or not _keeps_history():
         refuse("write `start_revision=` in the call, and leave out `existing`")
-    return "WatchFrom", ("Prefix", prefix), start_revision
-
-
-class _KeyStream(Stream):
-    """The events of `watch`, which in python-etcd3 are those of one key."""
-
-    def _received(self, event: Any) -> None:
-        _, (_, key), *_ = self.session.name[-1]
-        if type(key) is str and event.key != key:
-            problem = f"`watch({key!r})` is on one key in python-etcd3, and here on {event.key!r} too"
-            refuse(f"{problem}; use `watch_prefix`, or keys of which none begins with another")
+    return "WatchFrom", keys, start_revision
 
 
 class _CompactedStream(Stream):
@@ -209,40 +197,11 @@ def _compacted(revision: int) -> RevisionCompactedError:
     return error
 
 
-def _open_watch(store: Any, request: Any, kind: type[Stream] = Stream) -> Awaitable[Stream[KeyValue]]:
-    if request[0] != "WatchFrom":
-        return open_stream(store, request, _event, kind)
-    if store._role._compacts:
-        return _open_past_watch(store, request, kind)
-    caveat("not-explored", "a watch of etcd that fails because its revision is compacted; `compacts=True` adds that")
-    return open_stream(store, request, _event, kind)
-
-
-async def _open_past_watch(store: Any, request: Any, kind: type[Stream]) -> Stream[KeyValue]:
+async def _open_watch(store: Any, request: Any) -> Stream[KeyValue]:
     try:
-        return await open_stream(store, request, _event, kind)
+        return await open_stream(store, request, _event)
     except RevisionCompactedError as error:
         return _CompactedStream(error.args[0])
-
-
-class _Compaction:
-    """What `compacts` adds to the role."""
-
-    @action(when=lambda self: self.compacted < self._stored_part("revision"), fair=False)
-    @label("compacts its history")
-    def compact_history(self: Any) -> None:
-        self.compacted = self._stored_part("revision")
-        self._save()
-
-
-class _Budget:
-    """What `expiries` adds to the role. Without that option its states have none of this."""
-
-    @action(when=lambda self: self.expiries_left, over=lambda self: self._expiring(), fair=False)
-    @label("lease {lease[0]} expires before its renewal")
-    def miss_renewal(self: Any, lease: Any) -> None:
-        self.expiries_left -= 1
-        self.expiry(("Lease", lease))
 
 
 class Etcd(Store):
@@ -259,9 +218,6 @@ class Etcd(Store):
 
     _kind = "etcd"
     _shown_as = {"stored": "keys"}
-    _min_ttl_ms: ClassVar[int]
-    _revokes_within_ms: ClassVar[int]
-    _compacts: ClassVar[bool]
 
     @classmethod
     def _configure(
@@ -276,59 +232,20 @@ class Etcd(Store):
         if type(compacts) is not bool:
             refuse(f"`compacts` is True or False, not {compacts!r}")
         first = [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]
-        budget = {"expiries_left": durable(expiries), "miss_renewal": _Budget.miss_renewal}
-        compaction = {"compacted": durable(1), "compact_history": _Compaction.compact_history}
-        is_former = settings.has_former_orders()
-        return {
-            "_first_commands": first,
-            "_min_ttl_ms": 0 if is_former else milliseconds(min_ttl),
-            "_revokes_within_ms": 0 if is_former else milliseconds(revokes_within),
-            "_compacts": compacts,
-            **(compaction if compacts and _keeps_history() else {}),
-            **observed_by(on_change),
-            **cls._with_budget(expiries, budget),
-        }
+        times = {"min_ttl_ms": milliseconds(min_ttl), "revokes_within_ms": milliseconds(revokes_within)}
+        server = cls._with_expiries(expiries, {**times, "compacts": compacts})
+        compaction = {"take_detour": take_detour} if compacts else {}
+        return {"_first_commands": first, **server, **compaction, **observed_by(on_change)}
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        if settings.is_timed():
-            return []
-        return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * cls._has_budget
-
-    def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
-        if self._compacts and request and request[0] == "WatchFrom" and 0 < request[2] < vars(self)["compacted"]:
-            raise _compacted(vars(self)["compacted"])
-        super().execute(request, form, session, opens)
-
-    def _update_timer(self, timer: Any, ms: list[int]) -> None:
-        """The server looks for leases that have ended only now and then."""
-        is_late = ms and ms[1] and settings.is_timed()
-        super()._update_timer(timer, [ms[0], ms[1] + self._revokes_within_ms] if is_late else ms)
+        is_limited = cls._options.get("expiries") is not None and not settings.is_timed()
+        return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * is_limited
 
     @classmethod
     def _result(cls, caller: Any, outcome: Any) -> Any:
         """The renewal of a lease that has ended is no error."""
         return super()._result(caller, (None, None) if caller[1] == _renewal.__name__ else outcome)
-
-    def _expiring(self) -> list[Any]:
-        return [lease for lease, ttl in dict.items(self._stored_part("leases")) if ttl is not None]
-
-    def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
-        """With a budget, the timer of a lease runs only from a lost connection to the next renewal."""
-        replies = super()._act(action, fields)
-        if not self._has_budget or settings.is_timed() or action == "restart":
-            return replies
-        # Most commands set no timer, and then their steps need not depend on the leases.
-        if action != "close" and not any(effect[:1] == ["set_timer"] for effect in context.effects):
-            return replies
-        for lease in self._expiring():
-            if action != "close":
-                renewal = ["set_timer", self._own_call(self.expiry, (("Lease", lease),))]
-                if any(effect[:2] == renewal and effect[2] for effect in context.effects):
-                    self.cancel_timer(self.expiry, ("Lease", lease))
-            elif "session" not in fields and lease[0] is self.sender:
-                self.set_timer(self.expiry, ("Lease", lease))
-        return replies
 
     @classmethod
     def _named(cls, value: Any) -> Any:
@@ -402,14 +319,12 @@ class Etcd(Store):
     @local
     def delete(self, key: Any, if_modified: int | None = None) -> Reply[bool]:
         """Whether it has deleted the key."""
-        its_form: Any = _deleted if settings.has_former_orders() else _has_deleted
-        return command(self, its_form, _txn(_unchanged(key, if_modified), [("delete", key)]))
+        return command(self, _has_deleted, _txn(_unchanged(key, if_modified), [("delete", key)]))
 
     @local
     def delete_prefix(self, prefix: Any) -> Reply[DeleteRangeResponse]:
         """Deletes all keys that begin with the prefix."""
-        its_form: Any = _deleted if settings.has_former_orders() else _deletion
-        return command(self, its_form, _txn([], [("delete_prefix", prefix)]))
+        return command(self, _deletion, _txn([], [("delete_prefix", prefix)]))
 
     @local
     def transaction(
@@ -428,16 +343,13 @@ class Etcd(Store):
 
         It is python-etcd3's `lease`, but returns only the id.
         """
-        role = self._role if type(self) is Ref else type(self)
-        return command(self, as_is, ("Grant", None if ttl is None else max(milliseconds(ttl), role._min_ttl_ms)))
+        return command(self, as_is, ("Grant", None if ttl is None else milliseconds(ttl)))
 
     @local
     def keep_alive(self, lease: Any) -> Reply[list[LeaseKeepAliveResponse]]:
         """Gives a lease its whole time again. Like python-etcd3's `lease.refresh()`, it raises nothing if the lease has
         ended: test the `TTL` of the one response.
         """
-        if settings.has_former_orders():
-            return command(self, as_is, ("KeepAlive", lease))
         return command(self, _renewal, ("KeepAlive", lease), lease)
 
     @local
@@ -452,14 +364,12 @@ class Etcd(Store):
         """Like `watch_prefix`, for one key. python-etcd3 lacks `existing`. With it the key is a prefix, and with True
         the keys that exist come first.
         """
-        if existing is None and start_revision is None and settings.has_former_orders():
-            existing = True
-        kind = _KeyStream if existing is None and not settings.has_former_orders() else Stream
-        return _open_watch(only_remote(self, "watch"), _watch(prefix, bool(existing), start_revision), kind)
+        keys = "Key" if existing is None else "Prefix", prefix
+        return _open_watch(only_remote(self, "watch"), _watch(keys, bool(existing), start_revision))
 
     @local
     def watch_prefix(self, key_prefix: Any, *, start_revision: int | None = None) -> Awaitable[Stream[KeyValue]]:
         """A `KeyValue` for each change from now on, or from this revision on. python-etcd3 returns the
         stream in a pair. Reading it can raise `RevisionCompactedError`.
         """
-        return _open_watch(only_remote(self, "watch_prefix"), _watch(key_prefix, False, start_revision))
+        return _open_watch(only_remote(self, "watch_prefix"), _watch(("Prefix", key_prefix), False, start_revision))

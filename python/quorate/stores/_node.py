@@ -1,4 +1,4 @@
-"""What all stores share: a node whose commands quorate executes.
+"""What all stores share: a node that passes each input to the store's actor in Rust, and carries out the answer.
 
 A method builds a command, and names the *form* that turns the reply into its result. What happens then depends on its
 `self`: a reference in a handler sends the command, the node itself executes it, and a property reads.
@@ -8,20 +8,20 @@ from __future__ import annotations
 
 import json
 import re
-from functools import partial
+from functools import cache, partial
+from types import SimpleNamespace
 
 from .._context import HANDLER, PROPERTY, Lacking, context, emit, refuse, suggestion
 from .._dialogue import dialogue
 from .._environment import settings
 from .._labels import message_label
 from .._mentions import is_expected
-from .._nodes import Node, Ref, durable, replace_choices
+from .._nodes import Node, Ref, action, deliver, durable, replace_choices
 from .._tasks import answer, defer
-from .._tasks.calls import bound_reached
+from .._tasks.calls import HANG_UP, bound_reached
 from .._tasks.names import task_of
 from .._tokens import is_text
 from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, is_same, known_classes
-from . import _late
 from ._row_functions import evaluate
 
 TYPE_CHECKING = False
@@ -44,6 +44,18 @@ _OF_LOST_REQUESTS = {
     "keep_request": "{} is delayed",
 }
 """The labels, by handler."""
+_PLAIN_LABELS = {
+    "cancel_statement": "cancel the statement",
+    "disconnected": "connection closed",
+    "end_session": "closes its connection",
+    "execute_blocking": "next event",
+    "fsync": "fsync",
+    "make_due": "a lost connection is about to end",
+    "pass_bound": "further late requests",
+}
+_COMMANDS = ("Execute", "ExecuteBlocking")
+_STRANDED_AS = {"late": "LoseRequest", "kept": "KeepRequest"}
+"""The message that a request becomes when its connection closes, by its fate."""
 _ANSWERS_MAX = 50_000
 _REMEMBERED_CHARS_MAX = 10_000
 _answers: dict[str, str] = {}
@@ -103,6 +115,10 @@ def _with_names(value: Any) -> Any:
     return list(map(_with_names, value)) if type(value) is list else value
 
 
+def _name_of_node(found: re.Match[str]) -> str:
+    return repr(context.nodes[int(found[1])])
+
+
 def _run(ask: Callable[[Json], Json], question: Json) -> Json:
     """Asks again until the store has the results of all functions of rows that it needs."""
     results: list[Any] = []
@@ -152,15 +168,6 @@ class _Script:
 _script = _Script()
 
 
-class _LastAction:
-    """What the store has answered, besides its replies."""
-
-    lingers = False
-
-
-_last_action = _LastAction()
-
-
 class Queued:
     """Stands for the store while a command is built for a transaction."""
 
@@ -175,7 +182,7 @@ def command(
         result = request, caller[1]
     elif context.phase is PROPERTY:
         fields = {"client": {"#node": 0}, "caller": encode(caller), "command": encode(request)}
-        done = _run(partial(_ask, on._kind), {"action": "read", **fields, "stored": encode(on.stored)})
+        done = _run(partial(_ask, on._kind), on._question("read", {**fields, "stored": encode(on.stored)}))
         result = on._result(*next(_replies(done)))
     elif type(on) is Ref:
         result = (on.execute_blocking if blocks else on.execute)(request, caller[1:])
@@ -194,9 +201,34 @@ def only_remote(on: Any, method: str) -> Ref:
 
 def retried(retries: Any) -> Json:
     """The class attribute for the option `retries`."""
-    if type(retries) is not int or retries < 0:
-        refuse(f"`retries` is a whole number from 0, not {retries!r}")
+    if retries is not None and (type(retries) is not int or not 0 <= retries < 256):
+        refuse(f"`retries` is a whole number from 0 to 255, not {retries!r}")
     return {"_retries": retries}
+
+
+def checked_count(name: str, count: Any) -> int | None:
+    if count is not None and (type(count) is not int or not 0 <= count < 2**32 - 1):
+        refuse(f"`{name}` is a whole number from 0, not {count!r}")
+    return count
+
+
+@action(over=lambda self: self._detours(), fair=False)
+def take_detour(self: Any, option: Any) -> None:
+    """The method of a store that has steps which it may take, and never has to."""
+    self.continue_command(option)
+
+
+@cache
+def _setting() -> Any:
+    return encode(settings.of_stores())
+
+
+def _is_fsync(effect: list[Any]) -> bool:
+    return bool(effect[0] == "set_timer" and "Fsync" in effect[1])
+
+
+def _stranded_as(name: str, fields: Json | None = None) -> list[Json]:
+    return [{name: {**(fields or {}), "~stranded": True}}]
 
 
 def observed_by(on_change: Any) -> Json:
@@ -227,12 +259,14 @@ class Store(Node):
         "a method runs several commands in one step, and the server has no scripts; let the client await each one"
     )
     _first_commands: ClassVar[Any] = ()
-    _retries: ClassVar[int] = 0
-    """How often the usual client repeats a call whose connection is lost."""
-    _durability: ClassVar[str] = "always"
+    _options: ClassVar[Json] = {}
+    """Those of the server, for its actor."""
+    _retries: ClassVar[int | None] = None
+    """How often its client repeats a call, if the model says so."""
+    _timeout_ms: ClassVar[int | None] = None
+    """The same for how long its client waits for an answer. 0 stands for no limit."""
+    _has_unordered_answers: ClassVar[bool] = False
     _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
-    _has_budget: ClassVar[bool] = False
-    """Whether it has the option `expiries` of etcd and Redis."""
     _expires_on_access: ClassVar[bool] = False
     """Whether each command tests deadlines, so that the store needs a clock if it can pause."""
 
@@ -294,21 +328,44 @@ class Store(Node):
         return super(Store, kind).many(count, symmetric, name=name, **firsts)  # type: ignore[return-value]
 
     @classmethod
-    def _with_budget(cls, expiries: Any, budget: Json) -> Json:
-        """The class attributes for the option `expiries`, with those in `budget`. Each client gets a connection."""
-        if expiries is None:
-            return {}
+    def _with_expiries(cls, expiries: Any, options: Json) -> Json:
+        """The class attributes for these options of the server, and for `expiries`. That needs connections."""
         # A subclass may have a field of this name.
-        if "expiries" in cls._fields:
-            return {"expiries": cls._with_firsts({"expiries": expiries})._fields["expiries"]}
-        if type(expiries) is not int or expiries < 0:
-            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
-        return {**budget, "_has_budget": True, "_is_connected": True}
+        if expiries is not None and "expiries" in cls._fields:
+            return {"_options": options, "expiries": cls._with_firsts({"expiries": expiries})._fields["expiries"]}
+        budget = {} if expiries is None else {"take_detour": take_detour, "_is_connected": True}
+        return {"_options": {**options, "expiries": checked_count("expiries", expiries)}, **budget}
 
     @classmethod
-    def _backoff_ms(cls, count: int) -> int:
-        """The longest pause of the usual client after so many repeats. This is boto3's."""
-        return min(1000 << count, 20_000)
+    def _question(cls, action: str, fields: Json) -> Json:
+        return {"action": action, "options": cls._server_options(), "setting": _setting(), **fields}
+
+    @classmethod
+    def _server_options(cls) -> Json:
+        return cls._options
+
+    @classmethod
+    @cache
+    def _client(cls) -> Any:
+        """What the usual client does in this check."""
+        is_paused = any(node._role is cls for node in settings.paused_nodes())
+        stated = {"is_paused": is_paused, "retries": cls._retries, "timeout_ms": cls._timeout_ms}
+        return SimpleNamespace(**_ask(cls._kind, {"action": "client", "setting": _setting(), **stated}))
+
+    @classmethod
+    def _classify(cls, fields: Json) -> Json:
+        """Whether the call in the message `Execute` is a read, and its fate if its connection closes."""
+        call = {"command": fields["request"], "session": fields.get("session"), "opens": fields.get("opens")}
+        return _ask(cls._kind, cls._question("classify", call))
+
+    @classmethod
+    def _reads_pauses(cls) -> bool:
+        return bool(cls._client().timeout_ms)
+
+    @classmethod
+    def _has_wider_races(cls) -> bool:
+        """Whether it has races that a check adds only once a request could have noticed one."""
+        return False
 
     @classmethod
     def _lost(cls, message: str) -> Exception:
@@ -345,32 +402,26 @@ class Store(Node):
         return _with_names(encode(value))
 
     @classmethod
-    def _text(cls, what: str, value: Any) -> str:
-        has_session = what == "option" or what == "timer" and value[0] in ("Pop", "Session")
-        label = _ask(cls._kind, {"action": "label", what: encode(value) if has_session else cls._named(value)})["label"]
-        return re.sub(
-            r"Id\((\d+)\)" if what == "option" else r"(?:(?<=lease )|(?<=pop of )|(?<=session of ))Id\((\d+)\)",
-            lambda found: repr(context.nodes[int(found[1])]),
-            label,
-        )
+    def _label_of_command(cls, request: Any) -> str:
+        text = _ask(cls._kind, cls._question("label", {"command": cls._named(cls._for_label(request))}))["label"]
+        return re.sub(r"(?<=lease )Id\((\d+)\)", _name_of_node, text)
 
     @classmethod
     def _label(cls, name: str, arguments: Json) -> Any:
-        if name == "expiry":
-            return cls._text("timer", arguments["timer"])
-        if name == "continue_command":
-            return cls._text("option", arguments["option"])
-        if name in ("execute", "execute_blocking") and arguments["request"] is not None:
-            return cls._text("command", cls._for_label(arguments["request"]))
-        if name in _OF_LOST_REQUESTS:
-            return _OF_LOST_REQUESTS[name].format(cls._label_of_request(arguments["request"]))
-        if name == "end_leftover":
-            how, (client, request, *_), _ = arguments["option"]
-            what = f"late {cls._label_of_request(request)}" if request else "the lost connection"
-            return f"{what} of {client} {how}"
-        closed = {"end_session": "closes its connection", "disconnected": "connection closed"}
-        closed |= {"make_due": "a lost connection is about to end", "pass_bound": "further late requests"}
-        return {"execute_blocking": "next event", "fsync": "fsync", **closed}.get(name)
+        match name, arguments:
+            case "expiry" | "continue_command" | "take_detour", _:
+                own = ("expiry" if name == "expiry" else "continue_command", *arguments.values())
+                text = _ask(cls._kind, cls._question("label", {"own": encode(own)}))["label"]
+                return re.sub(r"Id\((\d+)\)", _name_of_node, text)
+            case "execute" | "execute_blocking", {"request": request} if request is not None:
+                return cls._label_of_command(request)
+            case "end_leftover", {"leftover": (client, None, *_)}:
+                return f"the lost connection of {client} closes"
+            case "end_leftover", {"leftover": (client, (request, *_), *_)}:
+                return f"late {cls._label_of_command(request)} of {client} arrives"
+            case _, {"request": request} if name in _OF_LOST_REQUESTS:
+                return _OF_LOST_REQUESTS[name].format(cls._label_of_request(request))
+        return _PLAIN_LABELS.get(name)
 
     @classmethod
     def _label_of_request(cls, request: Opaque) -> Any:
@@ -393,82 +444,75 @@ class Store(Node):
         is_first = self.stored is None
         if is_first:
             self.stored = self._first_stored
-        self._act("restart", {"client": encode(self.me), "commands": encode(self._first_commands if is_first else ())})
-        context.effects[:] = [
-            it for it in context.effects if it[0] == "ends_session" or it[0] == "set_timer" and "Fsync" not in it[1]
-        ]
+        commands = self._first_commands if is_first else ()
+        self._act("start", {"client": encode(self.me), "is_restart": not is_first, "commands": encode(commands)})
+
+        # The first contents are on the disk at once, and a start has no note.
+        context.effects[:] = [it for it in context.effects if it[0] not in ("note", "save") and not _is_fsync(it)]
         if is_first:
-            self._save()
-
-    @classmethod
-    def _matters_late(cls, request: Any, session: Any) -> bool:
-        """Whether a command that is no read can do more after its connection has closed than delay the others."""
-        return True
-
-    @classmethod
-    def _may_linger(cls) -> bool:
-        """The same for a session."""
-        return True
+            self._save(is_last_version=False)
 
     @classmethod
     def _stranded(cls, name: str, fields: Json) -> list[Json]:
-        return _late.stranded(cls, name, fields)
+        """What a message becomes when its connection closes, or when the notice overtakes it."""
+        match name:
+            case "Disconnected":
+                return _stranded_as("PassBound")
+            case "LoseRequest":
+                return _stranded_as("ExecuteLate", fields)
+            case "ExecuteLate":
+                return _stranded_as("LoseRequest", fields)
+            case _ if "~stranded" in fields or name in (HANG_UP, "CancelStatement", "EndSession"):
+                return []
+
+        fate = cls._classify(fields)["fate"] if name in _COMMANDS else "lost" if cls._is_ordered else "late"
+        if fate not in _STRANDED_AS:
+            return _stranded_as(name, fields) if fate == "last" else []
+
+        # A trace has no opaque value, and finds labels by what it has. So the message repeats its request.
+        arguments = {key: value for key, value in sorted(fields.items()) if key != "await" and key[0] != "~"}
+        late = {"request": encode(Opaque({name: arguments})), "shown": {"#tuple": [name, *arguments.values()]}}
+        return _stranded_as(_STRANDED_AS[fate], late)
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""
-        self._serve(request, form, session, opens)
-
-    def _serve(self, request: Any, form: Any, session: Any, opens: str | None, lost: Json | None = None) -> bool:
-        """`lost` describes the connection of a late request. Returns whether a session of that still lingers."""
         reply = defer()
-        task = reply and task_of(reply[2])
-        fields = {"command": encode(request), "task": encode(task), "session": encode(session), "opens": opens}
-        fields |= {"client": encode(self.sender), "caller": encode((reply, *form))}
-        self._act("call", {**fields, **(lost or {})})
-        return _last_action.lingers
-
-    def _keep_session(self, request: Json, number: int) -> bool:
-        """Lets the session of a stranded request linger as the connection with this number. Returns whether it does."""
-        fields = {"client": encode(self.sender), "session": request["session"], "command": request["request"]}
-        self._act("keep", {**fields, "lingers_as": number, "may_close": not settings.is_timed()})
-        return _last_action.lingers
+        fields = {"task": encode(reply and task_of(reply[2])), "caller": encode((reply, *form))}
+        self._act_for_sender("call", {"command": encode(request), "session": encode(session), "opens": opens, **fields})
 
     def execute_blocking(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         self.execute(request, form, session, opens)
 
     def end_session(self, session: Any) -> None:
-        self._act("close", {"client": encode(self.sender), "session": encode(session)})
+        self._act_for_sender("end_session", {"session": encode(session)})
 
     def disconnected(self) -> None:
-        if self._is_ordered or settings.has_former_orders():
-            self._close_connection({})
-        else:
-            _late.lose_connection(self)
-
-    def _close_connection(self, fields: Json) -> bool:
-        """Closes sessions of `self.sender`. Returns whether some of that connection linger."""
-        is_timed = settings.is_timed() and not settings.has_former_orders()
-        self._act("close", {"client": encode(self.sender), "is_timed": is_timed, **fields})
-        return _last_action.lingers
+        self._act_for_sender("lose", {})
 
     def lose_request(self, request: Any, shown: Any) -> None:
         pass
 
     def execute_late(self, request: Any, shown: Any) -> Any:
-        return _late.execute(self, request)
+        if not request.json.keys().isdisjoint(_COMMANDS):
+            return self._act_on_stranded("late", request)
+
+        # The actor still learns that this has come from a lost connection.
+        result = self._run_late_method(lambda: deliver(self, request.json))
+        self._act_for_sender("late", {})
+        return result
 
     def keep_request(self, request: Any, shown: Any) -> None:
-        _late.keep(self, request)
+        self._act_on_stranded("keep", request)
 
     def pass_bound(self) -> None:
         emit(*bound_reached())
 
     def make_due(self, leftover: Any) -> None:
-        _late.make_due(self, leftover)
+        self._act("perform", {"own": encode(("make_due", leftover))})
 
-    def end_leftover(self, option: Any) -> None:
-        how, leftover, _ = option
-        _late.end(self, how, leftover)
+    def end_leftover(self, leftover: Any) -> None:
+        object.__setattr__(self, "sender", leftover[0])
+        self._act("perform", {"own": encode(("end_leftover", leftover))})
 
     def _run_late_method(self, call: Callable[[], Any]) -> Any:
         """No caller receives its exception."""
@@ -480,13 +524,13 @@ class Store(Node):
             return None
 
     def expiry(self, timer: Any) -> None:
-        self._act("expire", {"timer": encode(timer)})
+        self._act("perform", {"own": encode(("expiry", timer))})
 
     def continue_command(self, option: Any) -> None:
-        self._act("choose", {"option": encode(option)})
+        self._act("perform", {"own": encode(("continue_command", option))})
 
     def fsync(self) -> None:
-        self._save()
+        self._save(is_last_version=False)
 
     def _execute_now(self, request: Any, caller: Any) -> Any:
         _script.length = _script.length + 1 if _script.node is self else 1
@@ -499,7 +543,7 @@ class Store(Node):
     def _end_step(self) -> None:
         if _script.node is self:
             self._act("end_script", {})
-            if _script.length > 1 and self._method_refusal and not settings.has_former_orders():
+            if _script.length > 1 and self._method_refusal:
                 refuse(self._method_refusal)
 
     def _ask_about_contents(self, question: Json) -> Json:
@@ -509,59 +553,75 @@ class Store(Node):
         """In a handler: one item of `_contents`, or None. The step then depends on no other item."""
         return decode(self._ask_about_contents({"action": "part", "name": name})["part"])
 
+    def _detours(self) -> list[Any]:
+        return list(decode(self._ask_about_contents(self._question("detours", {}))["detours"]))
+
     def _withdraw(self, reply: Any) -> bool:
         """Forgets the waiting call for which `defer` has returned `reply`. Whether there was one."""
         before = self.live
         self._act("withdraw", {"reply": encode(reply)})
         return self.live is not before
 
+    def _act_for_sender(self, action: str, fields: Json) -> None:
+        self._act(action, {"client": encode(self.sender), **fields})
+
+    def _act_on_stranded(self, action: str, request: Opaque) -> None:
+        (fields,) = request.json.values()
+        self._act_for_sender(
+            action, {"command": fields["request"], "session": fields["session"], "opens": fields["opens"]}
+        )
+
     def _act(self, action: str, fields: Json) -> list[Any]:
-        """Carries out an action. Returns the reply to a command of the running method."""
-        if settings.has_former_names():
-            fields = {**fields, "is_former": True}
-        if settings.has_former_orders():
-            fields = {**fields, "has_former_orders": True}
-        if self._change_observer and action != "restart":
+        """Gives the actor an input, and carries out its answer. Returns the reply to the running method."""
+        if self._change_observer and action != "start":
             fields = {**fields, "observed": self._shown_as["stored"]}
-        done = _run(self._ask_about_contents, {"action": action, **fields})
-        _last_action.lingers = done.get("lingers", False)
-        if "stored" in done:
-            if self._durability == "always":
-                self._save()
-            # Only a restart reads the disk, so without crashes the moment of a save makes no difference.
-            elif self._durability == "everysec" and (settings.may_crash_store() or settings.has_former_orders()):
-                self.set_timer(self.fsync)
+        done = _run(self._ask_about_contents, self._question(action, fields))
+
+        if "stored" in done and done["saving"] == "at-once":
+            self._save(is_last_version=True)
+        elif "stored" in done and done["saving"] == "later":
+            self.set_timer(self.fsync)
         # Without a note, a report would show the field `stored`.
         if done["changes"] or all(effect[:1] != ["note"] for effect in context.effects):
             context.effects[:] = [effect for effect in context.effects if effect != ["note", ""]]
             emit("note", done["changes"])
-        for timer, *ms in done["timers"]:
-            self._update_timer(decode(timer), ms)
-        self._offer_steps(decode(done["choices"]))
-        for kind, text in done["caveats"]:
-            caveat(kind, text)
-        for event in done["events"]:
-            self._notify(*decode(event))
+
+        for timer in decode(done["timers"]):
+            self._update_timer(*timer)
+        replace_choices(self, self.continue_command, decode(done["choices"]))
+        replace_choices(self, self.end_leftover, [decode(done["leftovers"])] if done["leftovers"] else [])
+        for note in decode(done["notes"]):
+            self._take_note(*note)
+
         replies = list(_replies(done))
         for caller, outcome in replies:
             if caller[0] != "here":
                 self._pass_on(caller, outcome)
-        if "observed" in done:
-            for changes in decode(done["observed"]):
-                self._report_changes(None if action in ("expire", "catch_up") else self.sender, changes)
+        for changes in decode(done.get("observed", [])):
+            self._report_changes(None if action == "catch_up" else self.sender, changes)
         return [reply for reply in replies if reply[0][0] == "here"]
 
-    def _offer_steps(self, choices: list[list[Any]]) -> None:
-        """`choices` has the ways to continue each command that is under way."""
-        replace_choices(self, self.continue_command, choices)
-
-    def _update_timer(self, timer: Any, ms: list[int]) -> None:
-        """`ms` has the bounds of its time, and is empty to cancel it."""
+    def _update_timer(self, timer: tuple[str, Any], ms: list[int], client_of_session: Any) -> None:
+        """A timer is the name of a handler with its argument. `ms` has its bounds, and is empty to cancel it."""
+        handler, argument = getattr(self, timer[0]), timer[1]
         if not ms:
-            return self.cancel_timer(self.expiry, timer)
-        self.set_timer(self.expiry, timer, ms=(ms[0], ms[1]))
-        if timer[0] == "Session":
-            emit("ends_session", timer[1][0]._id)
+            return self.cancel_timer(handler, argument)
+        self.set_timer(handler, argument, ms=(ms[0], ms[1]))
+        if client_of_session is not None:
+            emit("ends_session", client_of_session._id)
+
+    def _take_note(self, kind: str, *parts: Any) -> None:
+        match kind:
+            case "event":
+                self._notify(*parts)
+            case "remark":
+                self.note(*parts)
+            case "passes-late":
+                emit(*bound_reached())
+            case "withholds-races":
+                emit("withholds_races")
+            case _:
+                caveat(kind, *parts)
 
     def _report_changes(self, client: Any, changes: list[Any]) -> None:
         """Each change is a key, with its entries before and after a command. A missing one is None."""
@@ -594,8 +654,10 @@ class Store(Node):
         else:
             answer(caller[0], value)
 
-    def _save(self) -> None:
-        """A step has one save, before all its replies, so that a crash cannot split a script."""
-        # Only if each later write saves again does the disk have the last contents.
-        disk = dialogue.pass_on(self, self._disk) if self._durability == "always" else self._disk()
+    def _save(self, is_last_version: bool) -> None:
+        """A step has one save, before all its replies, so that a crash cannot split a script.
+
+        `is_last_version` says that each later write of this step saves again.
+        """
+        disk = dialogue.pass_on(self, self._disk) if is_last_version else self._disk()
         context.effects[:] = [["save", disk], *(it for it in context.effects if it[:1] != ["save"])]

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from .._context import PROPERTY, context, refuse
-from .._environment import milliseconds, note_duration, settings
-from .._nodes import action, label, local
-from .._values import decode, encode
-from ._node import Store, as_is, command, flag, form, number, retried
+from .._environment import milliseconds, note_duration
+from .._nodes import local
+from ._node import Store, as_is, checked_count, command, form, number, retried, take_detour
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, ClassVar, Literal, overload
+    from typing import Any, Literal, overload
 
     from .._types import Reply
 
@@ -41,27 +40,14 @@ def _accepted(_: Any) -> bool:
 
 def _without_result(queue: Any, request: tuple[Any, ...]) -> Reply[bool]:
     """SQS does not say what these requests have found. boto3 returns a response, which is always true."""
-    return command(queue, flag if settings.has_former_orders() else _accepted, request)
-
-
-class _Actions:
-    """What the queue does by itself. `models/stores/python/queue.rs` has the rules."""
-
-    @action(over=lambda self: self._detours(), fair=False)
-    def take_detour(self: Any, option: Any) -> None:
-        self.continue_command(option)
-
-    @action(when=lambda self: self._stored_part("misses") == ("Ongoing",))
-    @label("short polls stop missing messages")
-    def end_misses(self: Any) -> None:
-        self.continue_command(("EndMisses",))
+    return command(queue, _accepted, request)
 
 
 class Queue(Store):
     """`Queue.one(messages=["job"])`. A message that is not acknowledged in time is delivered again.
 
-    It is a standard queue of SQS, which delivers its messages in any order. `duplicates` is how often in a run it also
-    delivers a message that is hidden or acknowledged.
+    It is a standard queue of SQS, which delivers its messages in any order. It also delivers a message that is
+    hidden or acknowledged: any number of times, or at most `duplicates` times in a run.
 
     With `fifo` it is a FIFO queue with one group of messages. That has no such duplicates, delivers its oldest message
     first, and delivers no other while that one is hidden.
@@ -69,12 +55,10 @@ class Queue(Store):
 
     _kind = "queue"
     _shown_as = {"stored": "messages"}
-    _is_fifo: ClassVar[bool] = False
-    _duplicates_max: ClassVar[int] = 0
 
     @classmethod
     def _configure(
-        cls, messages: Any = (), retries: int = 2, fifo: bool = False, duplicates: int = 1
+        cls, messages: Any = (), retries: int | None = None, fifo: bool = False, duplicates: int | None = None
     ) -> dict[str, Any]:
         if isinstance(messages, dict):
             if any(number not in messages for number in range(1, len(messages) + 1)):
@@ -82,51 +66,25 @@ class Queue(Store):
             messages = [messages[number] for number in range(1, len(messages) + 1)]
         if type(fifo) is not bool:
             refuse(f"`fifo` is True or False, not {fifo!r}")
-        if type(duplicates) is not int or not 0 <= duplicates < 2**32:
-            refuse(f"`duplicates` is a whole number from 0, not {duplicates!r}")
         note_duration(milliseconds(_VISIBILITY))
 
-        kind: dict[str, Any] = {}
-        if not settings.has_former_orders():
-            actions = {"take_detour": _Actions.take_detour, "end_misses": _Actions.end_misses}
-            kind = {"_is_fifo": fifo, "_duplicates_max": 0 if fifo else duplicates, **actions}
-        return retried(retries) | {"_first_commands": [("Put", body) for body in messages], **kind}
-
-    @classmethod
-    def _matters_late(cls, request: Any, session: Any) -> bool:
-        return request[0] not in ("Receive", "TryReceive") or cls._may_linger()
-
-    @classmethod
-    def _may_linger(cls) -> bool:
-        """A dead receiver only hides a message for a while. Without a clock, a slow network does the same."""
-        return settings.is_timed()
+        options = {"fifo": fifo, "duplicates": 0 if fifo else checked_count("duplicates", duplicates)}
+        first = [("Put", body) for body in messages]
+        return {"_first_commands": first, "_options": options, "take_detour": take_detour, **retried(retries)}
 
     @classmethod
     def _countdown(cls) -> str:
         return "for-restarts"
 
     @classmethod
-    def _omissions(cls) -> list[str]:
-        if cls._is_fifo or settings.has_former_orders():
-            return []
-        return [
-            f"more duplicates of hidden or acknowledged messages than `Queue.one(duplicates={cls._duplicates_max})`"
-        ]
+    def _has_wider_races(cls) -> bool:
+        return cls._options["duplicates"] is None
 
     @classmethod
-    def _label(cls, name: str, arguments: dict[str, Any]) -> Any:
-        return super()._label("continue_command" if name == "take_detour" else name, arguments)
-
-    def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
-        if settings.has_former_orders():
-            return super()._ask_about_contents(question)
-        rules = ("Fifo" if self._is_fifo else "Standard",), self._duplicates_max, settings.is_timed()
-        return super()._ask_about_contents({**question, "rules": encode(rules)})
-
-    def _detours(self) -> list[Any]:
-        question = {"action": "read", "client": encode(self.me), "command": encode(("Detours",))}
-        ((_, (_, steps)),) = decode(self._ask_about_contents(question)["replies"])
-        return list(steps)
+    def _omissions(cls) -> list[str]:
+        if cls._options["fifo"] or (most := cls._options["duplicates"]) is None:
+            return []
+        return [f"more duplicates of hidden or acknowledged messages than `Queue.one(duplicates={most})`"]
 
     @property
     def messages(self) -> dict[int, Any]:

@@ -12,8 +12,6 @@ from .._nodes import Local, Ref, label, local
 from .._order import items_of
 from .._tasks.waits import running
 from .._values import decode, known
-from ._key_budget import key_budget, release_keys
-from ._late_notices import late_notices, require_notice_delay
 from ._node import (
     Queued,
     Store,
@@ -29,13 +27,14 @@ from ._node import (
     only_remote,
     retried,
 )
-from ._session import Session, ignored, open_stream, subscribe
+from ._session import Session, ignored, subscribe
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable
     from datetime import timedelta
-    from typing import ClassVar, Literal, overload
+    from types import EllipsisType
+    from typing import Literal, overload
 
     from .._types import Reply
     from ._session import Subscription
@@ -43,7 +42,6 @@ if TYPE_CHECKING:
     Time = int | timedelta
 
 _DURABILITIES = ("snapshots", "none", "everysec", "always")
-_SOCKET_TIMEOUT = 5
 _INSTEAD = {
     "eval": "write the script as a method of a subclass",
     "lock": "use `set(name, unique_token(), nx=True, ex=...)` and `compare_and_delete`",
@@ -139,15 +137,14 @@ def _flat(mapping: dict[Any, Any]) -> list[Any]:
 
 def _keys(keys: Any) -> list[Any]:
     """As in redis-py, a tuple has several keys. A unique token stands for a string."""
-    is_one = type(keys) is UniqueToken or type(keys) is tuple and settings.has_former_orders()
-    return list(keys) if isinstance(keys, list | tuple) and not is_one else [keys]
+    return list(keys) if isinstance(keys, list | tuple) and type(keys) is not UniqueToken else [keys]
 
 
 def _blocking_pop(store: Any, words: tuple[Any, ...]) -> Reply[Any]:
     """The last word is the timeout in seconds. In a transaction or a script, a pop does not wait."""
-    limit = store._role._socket_timeout if type(store) is Ref else None
+    limit = store._role._client().timeout_ms / 1000 if type(store) is Ref else 0
     timeout = str(words[-1])
-    if limit is not None and timeout.replace(".", "", 1).isdecimal() and not 0 < float(timeout) < limit:
+    if limit and timeout.replace(".", "", 1).isdecimal() and not 0 < float(timeout) < limit:
         refuse(
             f"`{words[0].lower()}` waits {f'for {timeout} s' if float(timeout) else 'forever'}, and redis-py gives up "
             f"on its connection after a `socket_timeout` of {limit:g} s; if your client has none, write "
@@ -230,12 +227,8 @@ def _watching(store: Any, names: Any) -> tuple[Session, str]:
     return session, "again"
 
 
-def _while_watching(call: Awaitable[Any]) -> Any:
+async def _while_watching(call: Awaitable[Any]) -> Any:
     """redis-py does not repeat a command after `WATCH`. It raises `WatchError` for the lost connection."""
-    return call if settings.has_former_orders() else _with_watch_error(call)
-
-
-async def _with_watch_error(call: Awaitable[Any]) -> Any:
     try:
         return await call
     except ConnectionError:
@@ -250,7 +243,8 @@ class Redis(Store):
 
     In `data`, a dict becomes a hash, and lists and sets become those of Redis. `ttl` is in milliseconds.
 
-    As in redis-py, a call is repeated after a lost connection, up to `retries` times. `retries=0` switches that off.
+    A call is repeated after a lost connection or a timeout, up to `retries` times. The default is the 10 of redis-py's
+    `Redis(host=)`. A client from `from_url`, or with a pool of your own, has `retries=0`.
 
     `on_change` is a method of the history. It gets `client, key, old, new` for each value that a command or an expiry
     changes, also within `multi`. A missing value is None, and so is the client of an expiry. A restart reports nothing.
@@ -258,7 +252,9 @@ class Redis(Store):
     Without timed mode a key with a time to live may expire at any moment. With `expiries`, that happens only so often.
     Otherwise a key then lasts until the client that has set its time loses the connection.
 
-    `socket_timeout` is that of the client, in seconds or None. A blocking pop that may wait so long is refused.
+    `socket_timeout` is that of the client, in seconds or None, and 5 by default. A blocking pop that may wait so long
+    is refused.
+
     `notice_delay` is how many seconds after its deadline the server may find an expired key, and notify `__keyspace__`.
     """
 
@@ -266,8 +262,6 @@ class Redis(Store):
     _shown_as = {"stored": "data"}
     _method_refusal = None
     _expires_on_access = True
-    _socket_timeout: ClassVar[float | None] = None
-    _notice_delay_ms: ClassVar[int | None] = None
 
     @classmethod
     def _unknown(cls, name: str) -> str:
@@ -283,18 +277,17 @@ class Redis(Store):
         durability: str = "snapshots",
         on_change: Any = None,
         expiries: int | None = None,
-        retries: int = 10,
-        socket_timeout: float | None = _SOCKET_TIMEOUT,
+        retries: int | None = None,
+        socket_timeout: float | EllipsisType | None = ...,
         notice_delay: float | None = None,
     ) -> dict[str, Any]:
         if durability not in _DURABILITIES:
             refuse(f"`durability` is one of {', '.join(_DURABILITIES)}{suggestion(str(durability), _DURABILITIES)}")
-        if socket_timeout is not None and not milliseconds(socket_timeout):
+        timeout_ms = None if socket_timeout is ... else milliseconds(socket_timeout or 0)
+        if timeout_ms == 0 and socket_timeout is not None:
             refuse("`socket_timeout` is a number of seconds above 0, or None")
-        if durability == "snapshots":
-            # A snapshot has the keys of some earlier moment, as the append-only file has after a power loss.
-            durability = "none" if settings.has_former_orders() else "everysec"
-        client = {"_socket_timeout": None if settings.has_former_orders() else socket_timeout}
+        notice_delay_ms = None if notice_delay is None else milliseconds(notice_delay)
+        note_duration(notice_delay_ms or 0)
 
         first = [_creation(key, value) for key, value in dict.items(data or {})]
         for key, ms in dict.items(ttl or {}):
@@ -302,42 +295,36 @@ class Redis(Store):
                 refuse("`ttl` gives keys of `data` their time to live, in whole milliseconds")
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
-        budget = cls._with_budget(expiries, key_budget(expiries))
-        options = {**client, **late_notices(notice_delay), **observed_by(on_change), **budget, **retried(retries)}
-        return {"_first_commands": first, "_durability": durability, **options}
+        server = cls._with_expiries(expiries, {"durability": durability, "notice_delay_ms": notice_delay_ms})
+        client = {"_timeout_ms": timeout_ms, **retried(retries)}
+        return {"_first_commands": first, **server, **client, **observed_by(on_change)}
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        is_limited = cls._has_budget and not settings.is_timed()
-        return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
+        is_limited = cls._options.get("expiries") is not None and not settings.is_timed()
+        is_repeating = cls._retries is None and bool(settings.resets() or cls._client().timeouts_max != 0)
+        return [
+            *["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited,
+            *["a client from redis-py's `from_url`, which has `retries=0`; this one is `Redis(host=)`"] * is_repeating,
+        ]
 
     @classmethod
     def _fails_with_none(cls, message: dict[str, Any]) -> bool:
         its_form = decode(message.get("Execute", {}).get("form"))
-        return its_form in ((_true_or_none.__name__,), (_is_ok.__name__,)) and not settings.has_former_orders()
-
-    @classmethod
-    def _backoff_ms(cls, count: int) -> int:
-        return min(20 << count, 1000)
+        return its_form in ((_true_or_none.__name__,), (_is_ok.__name__,))
 
     @classmethod
     def _countdown(cls) -> str:
         if deadline_commands():
             return "always"
-        saves_deadlines = cls._durability != "none" or any(words[0] == "PEXPIRE" for words in cls._first_commands)
-        return "for-restarts" if saves_deadlines else "never"
+        has_first_deadlines = any(words[0] == "PEXPIRE" for words in cls._first_commands)
+        return "for-restarts" if has_first_deadlines or cls._options["durability"] != "none" else "never"
 
     def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
         # The keys that have expired in a pause are no change of this client.
         if self._change_observer and action in ("call", "script") and self._stored_part("left_ms"):
             super()._act("catch_up", {})
         return super()._act(action, fields)
-
-    def _close_connection(self, fields: dict[str, Any]) -> bool:
-        lingers = super()._close_connection(fields)
-        if self._has_budget:
-            release_keys(self)
-        return lingers
 
     @property
     def data(self) -> dict[Any, Any]:
@@ -354,7 +341,7 @@ class Redis(Store):
             return _blocking_pop(self, words)
         if name in ("ZRANGE", "ZRANGEBYSCORE", "ZREVRANGE") and "WITHSCORES" in [str(it).upper() for it in words[4:]]:
             return command(self, _scored_lists, words)
-        return command(self, as_is if settings.has_former_orders() else _FORMS.get(name, as_is), words)
+        return command(self, _FORMS.get(name, as_is), words)
 
     @local
     def get(self, name: Any) -> Reply[Any]:
@@ -434,7 +421,7 @@ class Redis(Store):
         does not.
         """
         comparison = _comparison(ifeq, ifne, bool(nx or xx))
-        may_be_none = comparison or (nx or xx) and not settings.has_former_orders()
+        may_be_none = comparison or nx or xx
         its_form: Any = as_is if get else _true_or_none if may_be_none else _is_set
         flags = _options(nx=nx, xx=xx, keepttl=keepttl, get=get)
         times = [
@@ -554,7 +541,7 @@ class Redis(Store):
     @local
     def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[int]:
         """Sets the field if it is missing. Returns 1 if it was set, and otherwise 0."""
-        return command(self, flag if settings.has_former_orders() else number, ("HSETNX", name, key, value))
+        return command(self, number, ("HSETNX", name, key, value))
 
     @local
     def hincrby(self, name: Any, key: Any, amount: int = 1) -> Reply[int]:
@@ -641,7 +628,7 @@ class Redis(Store):
     @local
     def sismember(self, name: Any, value: Any) -> Reply[int]:
         """1 if the set has the value, and otherwise 0."""
-        return command(self, flag if settings.has_former_orders() else number, ("SISMEMBER", name, value))
+        return command(self, number, ("SISMEMBER", name, value))
 
     @local
     def scard(self, name: Any) -> Reply[int]:
@@ -771,9 +758,7 @@ class Redis(Store):
 
         The channel `__keyspace__` gets each key that is written or expires. That is like `CLIENT TRACKING ON BCAST`.
         """
-        require_notice_delay(only_remote(self, "subscribe"), channel)
-        opening: Any = open_stream if settings.has_former_orders() else subscribe
-        return opening(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)  # type: ignore[no-any-return]
+        return subscribe(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)
 
     @local
     async def watch(self, *names: Any) -> Session:

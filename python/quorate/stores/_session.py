@@ -28,7 +28,7 @@ def ignored(_: Any) -> None:
 
 @incomplete
 class Session(Named):
-    """A connection of one task. A driver closes it if a call on it is abandoned, and never uses it again."""
+    """A connection of one task. It closes if a call on it is abandoned, and is never used again."""
 
     def __init__(self, store: Any, *purpose: Any) -> None:
         if running.task is None:
@@ -45,12 +45,15 @@ class Session(Named):
         try:
             return await self.store.execute(request, (its_form.__name__, *arguments), self.name, opens)
         except CancelledError:
-            # The request may still arrive, so the name must not come again.
-            if self.is_open:
-                current_loop().retire_session(self.name)
-                send(self.store.end_session(self.name))
-            self.is_open = False
+            self.abandon()
             raise
+
+    def abandon(self) -> None:
+        """Closes it while a request may still arrive. So its name must not come again."""
+        if self.is_open:
+            current_loop().retire_session(self.name)
+            send(self.store.end_session(self.name))
+        self.is_open = False
 
 
 @incomplete
@@ -129,7 +132,7 @@ class Subscription(Stream[Event]):
             try:
                 return await Stream.__anext__(self)
             except ConnectionError:
-                if not self.session.store._role._retries:
+                if not self.session.store._role._client().retries:
                     raise
             self._subscribe()
 

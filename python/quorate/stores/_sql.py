@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import cache, wraps
 from types import FunctionType
 
@@ -10,10 +11,9 @@ from .._context import PROPERTY, context, refuse, suggestion
 from .._environment import settings
 from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
-from .._order import items_of
-from .._tasks import CancelledError
+from .._tasks import CancelledError, shield
 from .._tasks.waits import current_loop, running
-from .._values import Encoded, decode, known
+from .._values import Encoded, decode, encode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
 from ._row_functions import at_present
 from ._row_orders import ANY_ORDER_DEFAULT, in_any_order, ranks, sort_keys
@@ -22,7 +22,7 @@ from ._session import Session, ignored
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
-    from typing import Any, TypeVar
+    from typing import Any, Literal, TypeVar
 
     from .._types import Reply
     from ._row_orders import SortKeys
@@ -32,8 +32,6 @@ if TYPE_CHECKING:
     Where = Row | Callable[[Row], Any] | None
 
 _LEVELS = {"read committed": "ReadCommitted", "repeatable read": "RepeatableRead", "serializable": "Serializable"}
-_ANY_ORDER_FORMER = 3
-"""The number of rows of which version 0.9 explores every order."""
 _WITHOUT_WAIT = ("skip_locked", "nowait")
 _CLAUSES = ("limit", "order_by", "returning", "for_update", "skip_locked", "nowait")
 """Keywords that look like options of a write, and are columns."""
@@ -101,7 +99,7 @@ def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = No
     if not (where is None or callable(where) or isinstance(where, dict)) or callable(id) or isinstance(id, dict):
         refuse("after the table comes the `id` of a row, and then `where`: a dict, or a function of the row")
     equal, test = (where, None) if isinstance(where, dict) else ({}, where and _function("where", where))
-    if id is None and not settings.has_former_orders():
+    if id is None:
         equal = {**dict(dict.items(equal)), "id": None}  # Like `id = NULL`, this matches no row.
 
     values = {name: it for name, it in dict.items(columns or {}) if not callable(it)}
@@ -116,8 +114,8 @@ def _options(on: Any) -> type[Sql]:
 
 
 def _has_slow_commits() -> bool:
-    has_clock = settings.is_timed() and settings.last_tick() and settings.delay_ms
-    return bool(has_clock) and not settings.has_former_orders()
+    """The commit of a single write takes up to one delay, if a statement can read the clock before it."""
+    return bool(settings.is_timed() and settings.last_tick() and settings.delay_ms)
 
 
 @cache
@@ -232,7 +230,6 @@ class Statements:
             or any(column == "id" for column, _ in keys)
             or not (limit is None or type(limit) is int and limit > 0)
             or context.phase is PROPERTY
-            or settings.has_former_orders()
         )
         if is_left_to_store:
             return _run(self, as_list, (*_rows(verb, table, ..., where, None, limit), *keys))
@@ -279,6 +276,38 @@ class _Backend(Session):
             raise
 
 
+class _KeptBackend(_Backend):
+    """The session of a `Connection`. If a call is cancelled, psycopg cancels its statement, and keeps the session."""
+
+    async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
+        if opens != "never" or not self.is_open or not self.store._role._client().cancels:
+            return await _Backend.call(self, its_form, request, *arguments, opens=opens)
+
+        statement = self.store.execute(request, (its_form.__name__, *arguments), self.name, opens)
+        try:
+            return await shield(statement)
+        except ConnectionError:
+            self.is_open = False
+            raise
+        except CancelledError:
+            await self._cancel(statement)
+            raise
+
+    async def _cancel(self, statement: Any) -> None:
+        """Waits until the statement has ended. A request to cancel it may overtake it, and then does nothing."""
+        try:
+            while not statement.done():
+                await self.store.cancel_statement(self.name)
+            await statement
+        except ConnectionError:
+            self.is_open = False
+        except DatabaseError:
+            pass
+        except CancelledError:
+            self.abandon()
+            raise
+
+
 class _OnSession:
     """Its statements share one session."""
 
@@ -306,7 +335,7 @@ class Transaction(Statements, _OnSession):
     async def __aenter__(self) -> Transaction:
         begin = "Begin", (_LEVELS[self.level],)
         if self._connection is None:
-            self.session = Session(self.db) if settings.has_former_orders() else _Backend(self.db)
+            self.session = _Backend(self.db)
             await self.session.call(ignored, begin, opens="once")
             return self
 
@@ -322,16 +351,12 @@ class Transaction(Statements, _OnSession):
         if self._connection is not None:
             self._connection._is_in_transaction = False
 
-        is_former = settings.has_former_orders()
-        if kind is None and (self.session.is_open or is_former):
+        if kind is None and self.session.is_open:
             await self.session.call(ignored, ("Commit",))
         elif self.session.is_open:
-            try:
+            # psycopg raises the exception of the block instead.
+            with suppress(ConnectionError):
                 await self.session.call(ignored, ("Rollback",), opens="never" if self._connection else None)
-            except ConnectionError:
-                # psycopg raises the exception of the block instead.
-                if is_former:
-                    raise
 
         if self._connection is None:
             self.session.is_open = False
@@ -358,7 +383,7 @@ class Connection(Statements, _OnSession):
 
     def __init__(self, db: Any, purpose: str) -> None:
         self.db = db
-        self.session = _Backend(db, purpose)
+        self.session = _KeptBackend(db, purpose)
         self._is_in_transaction = False
 
     async def __aenter__(self) -> Connection:
@@ -439,8 +464,6 @@ class Sql(Statements, Store):
     _is_connected = True
     _calls_functions = True
     _any_order: int | None = None
-    _has_atomic_methods = False
-    _checks_connections = False
     _method_refusal = (
         "a method of `Sql` runs several statements in one step, and a stored procedure does not. If nothing can come "
         "between them, as under a lock on the table, write `one(atomic_methods=True)`. Otherwise use `db.transaction()`"
@@ -472,58 +495,36 @@ class Sql(Statements, Store):
             if key[1] is None:
                 refuse("a primary key cannot be None")
             first[key] = dict(dict.items(row))
-        methods = {"_has_atomic_methods": True, "_method_refusal": None} if atomic_methods else {}
-        return {"_first_stored": first, "_any_order": any_order, "_checks_connections": checks_connections, **methods}
+        options = {
+            "any_order": any_order or ANY_ORDER_DEFAULT,
+            "is_any_order_stated": any_order is not None,
+            "atomic_methods": bool(atomic_methods),
+            "checks_connections": checks_connections,
+        }
+        methods = {"_method_refusal": None} if atomic_methods else {}
+        return {"_first_stored": first, "_any_order": any_order, "_options": options, **methods}
+
+    @classmethod
+    def _server_options(cls) -> dict[str, Any]:
+        commit_ms = settings.delay_ms if _has_slow_commits() else None
+        return {**cls._options, "observers": {"#tuple": [_observers()]}, "commit_ms": commit_ms}
 
     @classmethod
     def _lost(cls, message: str) -> Exception:
-        return ConnectionError(message) if settings.has_former_orders() else BrokenConnection(message)
-
-    @classmethod
-    def _matters_late(cls, request: Any, session: Any) -> bool:
-        """In a session, a plain read leaves nothing, and a rollback only does what the end of the session does."""
-        if cls._checks_connections:
-            return session is None or request[0] == "Commit"
-        is_read = request[0] == "Rows" and request[1] == ("Select",) and _observers() != "OfWrites"
-        return session is None or not (is_read or request[0] == "Rollback")
-
-    @classmethod
-    def _may_linger(cls) -> bool:
-        return not cls._checks_connections
+        return BrokenConnection(message)
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        return ["locks that outlast their connection, by `Sql.one(checks_connections=True)`"] * cls._checks_connections
-
-    def _offer_steps(self, choices: list[list[Any]]) -> None:
-        """The commit of a single write takes up to one delay, if a statement can read the clock before it."""
-        if not _has_slow_commits():
-            return super()._offer_steps(choices)
-
-        slow = [options for options in choices if any(option[0] == ("Finish",) for option in options)]
-        super()._offer_steps([options for options in choices if options not in slow])
-
-        before = list(items_of(running.loop.slow_steps))
-        steps = [option for options in slow for option in options]
-        for option in sorted({*before, *steps}, key=repr):
-            if option not in steps:
-                self.cancel_timer(self.continue_command, option)
-            elif option not in before:
-                self.set_timer(self.continue_command, option, ms=(0, settings.delay_ms or 0))
-        running.loop.slow_steps = frozenset(steps)
+        is_checked: bool = cls._options["checks_connections"]
+        return ["locks that outlast their connection, by `Sql.one(checks_connections=True)`"] * is_checked
 
     def _ask_about_contents(self, question: dict[str, Any]) -> dict[str, Any]:
-        if settings.has_former_orders():
-            return super()._ask_about_contents({**question, "atomic_methods": True, "any_order": _ANY_ORDER_FORMER})
+        if settings.last_tick():
+            question = {**question, "options": {**question["options"], "ticks": running.loop.ticks}}
+        return super()._ask_about_contents(question)
 
-        rules = {
-            "observers": {"#tuple": [_observers()]},
-            "any_order": self._any_order or ANY_ORDER_DEFAULT,
-            "is_any_order_stated": self._any_order is not None,
-            "atomic_methods": self._has_atomic_methods,
-            "ticks": running.loop.ticks if settings.last_tick() else None,
-        }
-        return super()._ask_about_contents({**question, **rules})
+    def cancel_statement(self, session: Any) -> None:
+        self._act_for_sender("call", {"command": encode(("Cancel",)), "session": encode(session), "opens": "never"})
 
     @classmethod
     def _for_label(cls, statement: Any) -> Any:
@@ -547,14 +548,22 @@ class Sql(Statements, Store):
         return self.rows.get((table, id))
 
     @local
-    def transaction(self, level: str = "read committed", *, savepoints: bool | None = None) -> Transaction:
+    def transaction(self, level: str = "read committed", *, savepoints: bool = False) -> Transaction:
         """For `async with`. With `savepoints=True` each insert has one, so the transaction survives a duplicate key."""
-        has_savepoints = settings.has_former_orders() if savepoints is None else savepoints
-        return Transaction(only_remote(self, "transaction"), level, has_savepoints)
+        return Transaction(only_remote(self, "transaction"), level, savepoints)
 
     @local
-    def connect(self) -> Awaitable[Connection]:
-        """Opens a connection of its own, for the locks of a session and the statements that they protect."""
+    def connect(self, *, autocommit: Literal[True] | None = None) -> Awaitable[Connection]:
+        """Opens a connection of its own, for the locks of a session and the statements that they protect.
+
+        It is psycopg's with `autocommit=True`. To model one without that, put its statements into `conn.transaction()`.
+        """
+        if autocommit is None:
+            caveat(
+                "assumes", "`db.connect()` has `autocommit=True`, which is not the default of psycopg"
+            )
+        elif autocommit is not True:
+            refuse("the model has only `autocommit=True`; put the statements into `async with conn.transaction()`")
         return _connect(only_remote(self, "connect"), "connection", "again")
 
     @local

@@ -12,15 +12,15 @@ from contextlib import suppress
 from functools import cache
 
 from .._context import PROPERTY, context, emit, refuse
+from .._declare import chosen
 from .._environment import NOTICE, milliseconds, note_duration, settings
 from .._mentions import mentions
-from .._nodes import Ref, action, durable, label, local, message
+from .._nodes import Ref, local, message
 from .._order import items_of
 from .._tasks import send, spawn
 from .._tasks.answers import ANY_ORDER
 from .._tasks.waits import RETURN, current_loop, running, until
 from .._values import decode, encode
-from ._ensemble import lagging_clients, long_pauses, may_pause
 from ._kazoo import (
     ConnectionClosedError,
     ConnectionLoss,
@@ -30,7 +30,7 @@ from ._kazoo import (
     WatchedEvent,
     ZnodeStat,
 )
-from ._node import Store, caveat, command, form, observed_by, only_remote
+from ._node import Store, caveat, checked_count, command, form, observed_by, only_remote, take_detour
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -52,12 +52,8 @@ _STOPPED = "STOPPED"
 """The state of a client between `stop` and `start`."""
 _NEW_SESSION = "opens a new session"
 _CALLBACK = "runs the next callback of a watch"
-_ORDERED_CHILDREN_MAX = 4
+_ORDERED_CHILDREN_MAX = 5
 """A step is computed once for each order of the children."""
-
-
-class _FormerConnectionLoss(ConnectionLoss, ConnectionError):
-    """What version 0.9 raises, for the runs that it has stored."""
 
 
 @cache
@@ -114,8 +110,6 @@ class _Client:
     def expire(self, store: Any) -> list[tuple[str, Any]]:
         """Until `renew`, calls still name the old session, and so fail."""
         due = self.suspend() + self.enter("LOST")
-        if settings.has_former_orders():
-            return due + self.renew()
         _offer(store, _NEW_SESSION)
         return due
 
@@ -123,10 +117,7 @@ class _Client:
         self.session_number += 1
         return self.enter("CONNECTED")
 
-    def stop(self, store: Any) -> list[tuple[str, Any]]:
-        if settings.has_former_rules():
-            self.expire(store)
-            return []
+    def stop(self) -> list[tuple[str, Any]]:
         self.session_number += 1
         self.watches = frozenset()
         due = self.enter("LOST")
@@ -143,7 +134,7 @@ class _Client:
         """Calls those that are plain methods, and removes one that returns True. Returns the other callbacks."""
         others = []
         for name, argument in due:
-            if type(argument) is WatchedEvent or name in mentions.coroutines or settings.has_former_rules():
+            if type(argument) is WatchedEvent or name in mentions.coroutines:
                 others.append((name, argument))
             elif name in self.listeners and getattr(running.node, name)(argument) is True:
                 self.listeners.remove(name)
@@ -217,11 +208,8 @@ def _fail_open_calls(store: Any, are_answered: bool) -> None:
 
 def _session_for(store: Any, name: str) -> Any:
     client = _client(store, name)
-    if client.state == _STOPPED and name not in ("Close", "Ping"):
-        # Up to version 0.9 this call opened a new session, unless the model named the error.
-        if not settings.has_former_orders() or mentions.has_name("ConnectionClosedError"):
-            raise ConnectionClosedError("the client is stopped")
-        client.announce(client.start())
+    if client.state == _STOPPED and name not in ("Close", "Ping", "Resume"):
+        raise ConnectionClosedError("the client is stopped")
     return client.session_id()
 
 
@@ -241,7 +229,7 @@ def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Reply[
 def _close(store: Any) -> Reply[Any] | None:
     """The request that ends the session. None if the client has no connection over which to send it."""
     state = _client(store, "stop").state
-    if state == "CONNECTED" or settings.has_former_orders():
+    if state == "CONNECTED":
         return _request(store, "done", ("Close",))
 
     # The server may have resumed the session already, and then sees the new connection close.
@@ -266,21 +254,16 @@ class ZooKeeper(Store):
 
     A read may be stale, as in an ensemble. `stale_reads=False` is a single server. Later answers may overtake the
     callback of a watch, as in kazoo. `late_callbacks=False` is a client that keeps their order. Both save many
-    states.
+    states. In timed mode a server may take any time to apply a write, or at most `longest_lag` seconds.
 
     `on_change` is as for Redis. It gets paths and data, also when the end of a session deletes a node.
     """
 
-    expiries_left = durable(0)  # Below 0, it counts the pauses that have ended a session.
-
     _kind = "zookeeper"
     _shown_as = {"stored": "nodes"}
     _is_connected = _is_ordered = True
-    _timeout_ms: ClassVar[int]
-    _tick_time_ms: ClassVar[int]
-    _has_stale_reads: ClassVar[bool]
+    _has_unordered_answers = True
     _has_late_callbacks: ClassVar[bool]
-    _has_expiries: ClassVar[bool]
 
     @classmethod
     def _configure(
@@ -292,39 +275,47 @@ class ZooKeeper(Store):
         stale_reads: bool = True,
         late_callbacks: bool = True,
         on_change: Any = None,
+        longest_lag: float | None = None,
     ) -> Json:
-        if type(expiries) is not int or expiries < 0:
-            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
         for name, flag in (("stale_reads", stale_reads), ("late_callbacks", late_callbacks)):
             if type(flag) is not bool:
                 refuse(f"`{name}` is True or False, not {flag!r}")
-        tick_time_ms = 0 if settings.has_former_orders() else milliseconds(tick_time)
-        note_duration(milliseconds(timeout))
-        note_duration(tick_time_ms)
+        options = {
+            "tick_time_ms": milliseconds(tick_time),
+            "longest_lag_ms": None if longest_lag is None else milliseconds(longest_lag),
+            "expiries": checked_count("expiries", expiries),
+            "stale_reads": stale_reads,
+        }
+        for seconds in (timeout, tick_time, longest_lag or 0):
+            note_duration(milliseconds(seconds))
 
         given = {_path(path): data for path, data in dict.items(nodes or {})}
         first = {parent: "" for path in given for parent in _ancestors(path)} | given
         return {
             "_first_stored": {"timeout": milliseconds(timeout)},
             "_first_commands": [(None, ("Create", path, first[path], (False, False))) for path in sorted(first)],
-            "_timeout_ms": milliseconds(timeout),
-            "_tick_time_ms": tick_time_ms,
-            "_has_stale_reads": stale_reads,
-            "_has_late_callbacks": late_callbacks and not settings.has_former_orders(),
-            "_has_expiries": expiries > 0,
-            "expiries_left": durable(expiries),
+            "_options": options,
+            "_has_late_callbacks": late_callbacks,
+            **({"take_detour": take_detour} if expiries or chosen.get("pauses") else {}),
             **observed_by(on_change),
         }
 
     @classmethod
     def _lost(cls, message: str) -> Exception:
-        return (_FormerConnectionLoss if settings.has_former_orders() else ConnectionLoss)(message)
+        return ConnectionLoss(message)
+
+    @classmethod
+    def _reads_pauses(cls) -> bool:
+        return True
+
+    @classmethod
+    def _has_wider_races(cls) -> bool:
+        return bool(cls._options["stale_reads"])
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        if not settings.is_timed():
-            return ["sessions that expire in a pause, beyond `--pauses` and `ZooKeeper.one(expiries=)`"]
-        return ["a server of ZooKeeper that lags for a noticeable time"] * cls._has_stale_reads
+        is_untimed = not settings.is_timed()
+        return ["sessions that expire in a pause, beyond `--pauses` and `ZooKeeper.one(expiries=)`"] * is_untimed
 
     @classmethod
     def _countdown(cls) -> str:
@@ -430,9 +421,8 @@ class ZooKeeper(Store):
 
     @local
     def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
-        """The names, in any order. With more than four, code that may use their order gets the remark
-        [`fixed-order`](warnings.md#all-names). With `include_data`, also the `ZnodeStat` of the parent. Raises
-        `NoNodeError`.
+        """The names, in any order. More than five get the remark [`fixed-order`](warnings.md#all-names). With
+        `include_data`, also the `ZnodeStat` of the parent. Raises `NoNodeError`.
         """
         return _read(self, "both" if include_data else "value", "Children", path, watch)
 
@@ -458,7 +448,7 @@ class ZooKeeper(Store):
     def session_id(self) -> Any:
         """kazoo's `client_id[0]`. So it raises `TypeError` unless the state is "CONNECTED". No `await`."""
         client = _client(self, "session_id")
-        if client.state != "CONNECTED" and not settings.has_former_orders():
+        if client.state != "CONNECTED":
             raise TypeError(f"kazoo's `client_id` is None while the client is {client.state}; read it when connected")
         return client.session_id()
 
@@ -469,7 +459,7 @@ class ZooKeeper(Store):
         A client that is "SUSPENDED" only gives up, so its ephemeral nodes stay until the session expires.
         """
         closing = _close(self)
-        due = _client(self, "stop").stop(self)
+        due = _client(self, "stop").stop()
         with suppress(ConnectionLoss, ConnectionError, SessionExpiredError):
             if closing is not None:
                 await closing
@@ -478,115 +468,16 @@ class ZooKeeper(Store):
         _client(self, "stop").announce(due)
 
     def start(self) -> None:
-        if self.sender is not None:  # kazoo's `start`
-            if self._has_stale_reads and lagging_clients():
-                _request(self, "done", ("Ping",))
-            return
-        is_restart = self.stored is not None
-        super().start()
-        for node in context.nodes if is_restart else ():
-            if not node._role._is_store:
-                self._notify((node,), "RECONNECT")
-
-    def disconnected(self) -> None:
-        super().disconnected()
-        self._notify((self.sender,), "RECONNECT")
-
-    def _act(self, action: str, fields: Json) -> list[Any]:
-        if self._has_stale_reads and action != "restart" and lagging_clients():
-            fields = {**fields, "lagging": encode(lagging_clients())}
-        return super()._act(action, fields)
-
-    def _update_timer(self, timer: Any, ms: list[int]) -> None:
-        """With a `tick_time`, the timeout starts a second timer, which ends the session."""
-        if not (self._tick_time_ms and settings.is_timed()):
-            return super()._update_timer(timer, ms)
-
-        if ms:
-            self.set_timer(self.expiry, ("Timeout", timer[1]), ms=(ms[0], ms[1]))
-            emit("ends_session", timer[1][0]._id)
-        else:
-            self.cancel_timer(self.expiry, ("Timeout", timer[1]))
-            self.cancel_timer(self.expiry, timer)
-
-    def _may_fall_silent(self, client: Any) -> bool:
-        return self._has_expiries or may_pause(client)
-
-    def _ways_to_expire(self) -> list[Any]:
-        sessions = dict.items(self._stored_part("sessions"))
-        live = [session for session, is_alive in sessions if is_alive and self._may_fall_silent(session[0])]
-        if settings.has_former_rules():
-            return [("Session", it) for it in live]
-        # The server learns of a session by its first request, and that may be the write whose answer is lost.
-        idle = [] if settings.has_former_names() else [("Nothing", None)]
-        return [(how, it) for how in ("Session", "Connection") for it in live] or idle
-
-    def _may_miss_pings(self) -> bool:
-        """Only in version 0.4 does that depend on the sessions."""
-        clients = (node for node in context.nodes if not node._role._is_store)
-        pauses = long_pauses(self._timeout_ms) if any(map(may_pause, clients)) else 0
-        return bool(self.expiries_left + pauses and (not settings.has_former_names() or self._ways_to_expire()))
-
-    @action(when=lambda self: self._may_miss_pings(), fair=False)
-    @label("misses the pings of a client")
-    def miss_pings(self) -> None:
-        self.expiries_left -= 1
-        self._save()
-        self.choose(self.expiry, self._ways_to_expire())
-
-    def expiry(self, timer: Any) -> None:
-        """An expiry closes the connection. Open calls get `ConnectionLoss`, and later ones `SessionExpiredError`.
-
-        With "Connection" the client notices that in a step of its own. With "Session" all its calls count as later.
-        """
-        how, session = timer
-        if how == "Timeout":
-            return self.set_timer(self.expiry, ("Session", session), ms=(0, self._tick_time_ms))
-        if how == "Connection":
-            self._notify(self._stored_part("ids")[session], "SUSPENDED")
-        if how != "Nothing":
-            super().expiry(("Session", session))
-
-    @classmethod
-    def _stranded(cls, name: str, fields: Json) -> list[Json]:
-        """A write can still arrive after its error, but not after the client has connected again."""
-        if name == "Disconnected":
-            return super()._stranded(name, fields)
-        is_write = name == "Execute" and decode(fields["request"])[1][0] in ("Close", "Create", "Delete", "Set")
-        return [{name: {**fields, "~stranded": True}}] if is_write and "~stranded" not in fields else []
+        if self.sender is None:
+            super().start()
+        elif self._options["stale_reads"]:
+            # This is kazoo's `start`, after which the server of the client can lag again.
+            _request(self, "done", ("Ping",))
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
-        """While pings are missed, the next write is the last of its session: it takes effect, and its answer is lost.
-
-        That removes no run, since the pings can as well be missed after the write.
-        """
-        choices = current_loop().choices
-        session_id, (name, *_) = request
-        is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_names()
-        is_last = is_last and self._may_fall_silent(self.sender)
-        if not is_last or not self._stored_part("sessions").get(self._session_of(session_id), True):
-            super().execute(request, form, session, opens)
-            return _open_order(context.effects) if name == "Children" else None
-        del choices["expiry"]
-        emit("choose", "expiry", [])
-        self._notify(session_id, "SUSPENDED")
         super().execute(request, form, session, opens)
-        self.note("the session expires before the answer")
-        super().expiry(("Session", self._session_of(session_id)))
-
-    def _session_of(self, session_id: Any) -> Any:
-        """None before its first request."""
-        return next((session for session, it in dict.items(self._stored_part("ids")) if it == session_id), None)
-
-    @classmethod
-    def _text(cls, what: str, value: Any) -> str:
-        if what == "timer" and value[0] == "Nothing":
-            return "the pings arrive again"
-        if what == "timer" and value[0] == "Timeout":
-            return f"the timeout of {value[1][0]} has passed"
-        if what == "timer" and value[0] == "Connection":
-            return super()._text(what, ("Session", value[1])) + ", which closes its connection"
-        return super()._text(what, value)
+        if request[1][0] == "Children":
+            _open_order(context.effects)
 
     def _notify(self, session: Any, event: str, path: str | None = None) -> None:
         text = _NOTIFICATIONS.get(event) or f"watch event: {path} {event}"
@@ -598,11 +489,7 @@ class ZooKeeper(Store):
         return None if (caller[2], outcome[0]) == ("stat or none", "NoNodeError") else super()._result(caller, outcome)
 
     def _pass_on(self, caller: Any, outcome: Any) -> None:
-        reply, _, part, session, watch = caller
-        if outcome[0] == "SessionExpiredError":
-            self._notify(session, "LOST")
-        elif part == "resumed":
-            self._notify(session, "CONNECTED")
+        reply, _, _, session, watch = caller
         if reply is None:
             return refuse("a read with a watch needs `await`") if watch else None
         super()._pass_on(caller, outcome)
@@ -627,24 +514,20 @@ class ZooKeeper(Store):
 
 
 def _open_order(effects: list[list[Any]]) -> None:
-    """Lets the caller of `get_children` get each order, unless it plainly has no use for that."""
-    if not mentions.uses_order_of_children or settings.has_former_orders():
-        return
-
+    """Lets the caller of `get_children` get each order."""
     for answer in [it[2][RETURN] for it in effects if it[:1] == ["send"] and "value" in it[2].get(RETURN, ())]:
         result = decode(answer["value"])
         if len(result if type(result) is list else result[0]) <= _ORDERED_CHILDREN_MAX:
             answer[ANY_ORDER] = True
         else:
-            caveat("fixed-order", f"other orders of over {_ORDERED_CHILDREN_MAX} names from `get_children`; sort them")
+            caveat("fixed-order", f"other orders of over {_ORDERED_CHILDREN_MAX} names from `get_children`")
 
 
 def _handle(client: _Client, store: Any, value: Json) -> list[tuple[str, Any]]:
     """Returns the callbacks that are due."""
     (fields,) = value.values()
     if value == NOTICE:
-        if not settings.has_former_rules():
-            _fail_open_calls(store, are_answered=False)
+        _fail_open_calls(store, are_answered=False)
         return client.suspend()
     if RETURN in value:
         return client.start() if fields["call"] == "Start" else _handle_answer(client, store, fields)
@@ -662,15 +545,15 @@ def _handle_answer(client: _Client, store: Any, fields: Json) -> list[tuple[str,
     # A call that has waited for the next connection is answered only after kazoo has announced that.
     calls = current_loop().calls
     is_awaited = calls.open.get(calls.answered_by(store, fields)) is not None
-    is_resumed = client.state == "SUSPENDED" and is_awaited and not settings.has_former_orders()
+    is_resumed = client.state == "SUSPENDED" and is_awaited
     is_expired = fields.get("error", {}).get("name") == SessionExpiredError.__name__
     return client.enter("CONNECTED") if is_resumed and not is_expired else []
 
 
 def _handle_notification(client: _Client, store: Any, session: Any, event: str, path: Any) -> list[tuple[str, Any]]:
     if event == "RECONNECT":
-        if client.state not in ("LOST", _STOPPED) or settings.has_former_orders():
-            send(_request(store, "resumed", ("Ping",)))
+        if client.state not in ("LOST", _STOPPED):
+            send(_request(store, "done", ("Resume",)))
         return []
     if session != client.session_id() or client.state == "LOST":
         return []

@@ -14,7 +14,8 @@ use crate::run::trial::{Purpose, RunLimits, Trial};
 use crate::spec::{Lock, Resolved};
 
 /// Each earlier version with the edition that reproduces its counts, latest first.
-const VERSIONS: [(&str, Edition); 5] = [
+const VERSIONS: [(&str, Edition); 6] = [
+    ("0.10", Edition::FormerStores),
     ("0.9", Edition::FormerOrders),
     ("0.7", Edition::FormerSessions),
     ("0.6", Edition::FormerDeadlines),

@@ -17,6 +17,11 @@ pub trait Diagnostics {
         Vec::new()
     }
 
+    /// Whether a step so far could have noticed a race that a store has only after the [first](crate::model::Breadth) search.
+    fn withholds_races(&self) -> bool {
+        false
+    }
+
     /// The code that the steps so far have not reached, and the durations that an untimed search ignores.
     fn unused(&self, _is_timed: bool) -> Vec<Oversight> {
         Vec::new()

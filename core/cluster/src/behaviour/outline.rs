@@ -120,6 +120,8 @@ pub struct Outline {
     pub(crate) has_fallible_history: bool,
     /// Whether the conditions see timers and choices, and the assumption is a boundary, which cuts runs.
     pub(crate) has_stateright_conditions: bool,
+    /// Whether stores may have further races after the [first](crate::model::Breadth) search.
+    pub(crate) has_wider_stores: bool,
     /// Whether the observer is off, so that the history stays the first one.
     pub(crate) skips_observer: bool,
 }
@@ -216,6 +218,7 @@ pub enum Declaration<'a> {
     Groups(&'a [Vec<Id>]),
     FallibleHistory,
     StaterightConditions,
+    WiderStores,
 }
 
 impl Outline {
@@ -294,6 +297,7 @@ impl Outline {
                 Declaration::Mark(mark) => outline.marks.push(mark),
                 Declaration::FallibleHistory => outline.has_fallible_history = true,
                 Declaration::StaterightConditions => outline.has_stateright_conditions = true,
+                Declaration::WiderStores => outline.has_wider_stores = true,
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
                     outline.groups = Some(groups.iter().map(of_group).collect());

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::model::{
     Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
-    Step, StepCondition, StoragePart, Symmetry, World,
+    Step, StepCondition, StoragePart, StoreRoles, Symmetry, World,
 };
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
@@ -201,6 +201,31 @@ fn add_awaited(reaction: &mut Reaction, awaited: &dyn Fn(u32) -> Vec<Id>) {
         if let Command::SetTimer { timer, .. } = reaction.commands[ix] {
             let peers = awaited(timer).into_iter().map(usize::from).collect();
             reaction.commands.push(Command::Await { timer, peers });
+        }
+    }
+}
+
+/// Declares what ready-made stores need. `connection` returns whether that of a server and a client is ordered, and how
+/// many of its requests may be stranded.
+fn declare_stores<'a>(
+    node_count: usize,
+    connection: &dyn Fn(usize, usize) -> Option<(bool, usize)>,
+    default_late: Option<u32>,
+    add: &mut dyn FnMut(Declaration<'a>),
+) {
+    add(Declaration::WiderStores);
+    add(Declaration::DefaultLate(default_late));
+    add(Declaration::Mark(Mark::Urgent));
+    add(Declaration::Mark(Mark::Stranded));
+
+    for server in 0..node_count {
+        for client in 0..node_count {
+            let Some((is_ordered, most)) = connection(server, client) else { continue };
+            let (one, other) = (server.min(client), server.max(client));
+            add(Declaration::Connection(one, other));
+            add(Declaration::Server { server, client });
+            add(Declaration::Strands { server, client, most });
+            add(if is_ordered { Declaration::Ordered(one, other) } else { Declaration::Pool(one, other) });
         }
     }
 }
@@ -555,6 +580,13 @@ impl<P: Protocol> Behaviour for Typed<P> {
                 }
             }
         }
+        if let Some(stores) = self.0.store_roles() {
+            let connection = |server: usize, client: usize| {
+                let found = stores.connection(Id::from(server), Id::from(client))?;
+                Some((found.is_ordered, found.stranded_max))
+            };
+            declare_stores(self.1.roster.len(), &connection, stores.default_late(), add);
+        }
         if self.0.crash_notice().is_some() {
             add(Declaration::CrashNotices);
         }
@@ -650,9 +682,15 @@ impl<P: Protocol> Handlers for Typed<P> {
 
 impl<P: Protocol> FaultEffects for Typed<P> {
     fn corrupt(&self, message: u32) -> Vec<u32> {
-        let Envelope { src, dst, msg: sent } = self.message(message);
+        let envelope @ Envelope { src, dst, msg: sent } = self.message(message);
+
+        // A connection corrupts nothing. There the question is what remains of a request when it closes.
+        let stranded = match self.0.store_roles() {
+            Some(stores) => stores.stranded(envelope),
+            None => None,
+        };
         let mut payloads = Vec::new();
-        for msg in &self.0.corrupt(sent) {
+        for msg in &stranded.unwrap_or_else(|| self.0.corrupt(sent)) {
             if msg != sent {
                 payloads.push(self.data().number(Kind::Message, &Envelope { src: *src, dst: *dst, msg: msg.clone() }));
             }
@@ -661,7 +699,15 @@ impl<P: Protocol> FaultEffects for Typed<P> {
     }
 
     fn closed(&self, node: usize, peer: usize) -> Option<u32> {
-        let msg = self.0.closed(Id::from(node.min(peer)), Id::from(node.max(peer)))?;
+        let (one, other) = (Id::from(node.min(peer)), Id::from(node.max(peer)));
+        let of_store = match self.0.store_roles() {
+            Some(stores) => stores.connection(one, other).or(stores.connection(other, one)),
+            None => None,
+        };
+        let msg = match of_store {
+            Some(connection) => connection.notice,
+            None => self.0.closed(one, other)?,
+        };
         Some(self.data().number(Kind::Message, &Envelope { src: Id::from(peer), dst: Id::from(node), msg }))
     }
 
@@ -755,6 +801,11 @@ impl<P: Protocol> NumberedValues for Typed<P> {
 
 impl<P: Protocol> InputRules for Typed<P> {
     fn has_mark(&self, input: Input, mark: Mark) -> bool {
+        if let Some(stores) = self.0.store_roles()
+            && stores.has_mark(&self.cause(Reason::Input(input)), mark)
+        {
+            return true;
+        }
         matches!((input, mark), (Input::Timer(timer), Mark::Optional) if !self.0.is_fair(self.timer(timer)))
     }
 
@@ -926,7 +977,11 @@ impl<P: Protocol> Presentation for Typed<P> {
     fn caption(&self, input: Input) -> Caption {
         let meaning = match input {
             Input::Message(_) => None,
-            Input::Timer(timer) => self.0.timer_meaning(self.timer(timer)),
+            Input::Timer(timer) => {
+                let cause = Cause::Timeout(self.timer(timer));
+                let is_of_store = self.0.store_roles().is_some_and(|stores| stores.has_mark(&cause, Mark::Action));
+                if is_of_store { Some(Meaning::Action) } else { self.0.timer_meaning(self.timer(timer)) }
+            }
             Input::Option { options, place } => {
                 self.0.is_forged(&self.options(options)[place as usize]).then_some(Meaning::Forged)
             }
@@ -980,6 +1035,14 @@ impl<P: Protocol> Presentation for Typed<P> {
 
 impl<P: Protocol> Diagnostics for Typed<P> {
     fn omissions(&self, is_complete: bool) -> Vec<Caveat> {
-        self.0.omissions(is_complete)
+        let mut omissions = self.0.omissions(is_complete);
+        if let Some(stores) = self.0.store_roles() {
+            omissions.append(&mut stores.caveats());
+        }
+        omissions
+    }
+
+    fn withholds_races(&self) -> bool {
+        self.0.store_roles().is_some_and(StoreRoles::withholds_races)
     }
 }

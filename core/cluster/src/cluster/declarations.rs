@@ -128,10 +128,12 @@ impl Declarations for Steps {
     }
 }
 
-/// The choice with this index, as an earlier version of the model saved it.
+/// The step with this index, as an earlier version of the model saved it.
 pub(super) fn former_action(steps: &Steps, state: &[Word], index: usize) -> Option<Action> {
-    let declaring = declaring(steps).filter(|it| it.has_former_options())?;
     let mut former = action(steps, state, index);
+    let Some(declaring) = declaring(steps).filter(|it| it.has_former_options()) else {
+        return former.without_added_fields().then_some(former);
+    };
     let (Action::Choose { choice: option, .. } | Action::FailSave { choice: option, .. }) = &mut former else {
         return None;
     };

@@ -15,8 +15,8 @@ use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
 use crate::error::BuildError;
 use crate::model::{
-    Defaults, DeviationCard, Edition, Environment, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions,
-    Time,
+    Breadth, Defaults, DeviationCard, Edition, Environment, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo,
+    Reductions, Time,
 };
 
 /// The instances that stay alive after their last use. Each may own processes.
@@ -99,6 +99,7 @@ impl DynamicEntry {
             has_unlimited_timeouts: None,
             tick_ms: None,
             late: None,
+            has_all_races: false,
             edition,
         };
         let mut setting = Setting { network: instance.environment.network, ..usual };
@@ -128,7 +129,8 @@ impl DynamicEntry {
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
         setting.tick_ms = tick_ms.filter(|ms| declared.takes_tick(*ms));
         setting.late = instance.environment.interpretation.late.filter(|_| declared.default_late.is_some());
-        let is_refined = setting.tick_ms.is_some() || setting.late.is_some();
+        setting.has_all_races = declared.wider_stores && instance.environment.interpretation.breadth != Breadth::First;
+        let is_refined = setting.tick_ms.is_some() || setting.late.is_some() || setting.has_all_races;
         let needs_former_library = !EditionRules::of(edition).uses_current_library;
         if declared.reads_network && setting != usual || is_refined || needs_former_library {
             self.instance_on(instance, Some(setting))

@@ -10,6 +10,7 @@
 //! | a crash before or after a late fact | those that read the history, and those that notice a lost message |
 //! | a message that a crash loses or keeps back | deadlocks, liveness, and what reads the messages. All properties, if a delayed message holds up something else |
 //! | late requests and lost answers; the order between nodes without a connection | all properties |
+//! | the rarer races of a store, once a request could have noticed one | all properties |
 //!
 //! What matters to an assumption matters to all properties.
 
@@ -47,6 +48,15 @@ pub(super) fn withheld(steps: &Steps) -> Withheld {
             withheld.all = PropertySet::ALL;
         }
     }
+
+    let behaviour = steps.graphs().behaviour();
+    if behaviour.outline().has_wider_stores && steps.rules().environment().interpretation.breadth == Breadth::First {
+        // The requests that other processes have served are unknown here.
+        withheld.all_if_reading = PropertySet::ALL;
+        if behaviour.withholds_races() {
+            withheld.late_effects = PropertySet::ALL;
+        }
+    }
     withheld
 }
 
@@ -56,8 +66,10 @@ pub(super) fn widest_environment(steps: &Steps) -> Option<Environment> {
     let mut environment = rules.environment().clone();
     environment.interpretation.breadth = Breadth::All;
 
-    let is_wider =
-        rules.crashes() != rules.real_crashes() || environment.orders_only_connections || lacks_late_requests(steps);
+    let is_wider = rules.crashes() != rules.real_crashes()
+        || environment.orders_only_connections
+        || lacks_late_requests(steps)
+        || steps.graphs().behaviour().outline().has_wider_stores;
     (is_wider && !rules.has_all_steps()).then_some(environment)
 }
 

@@ -41,6 +41,8 @@ pub(crate) struct Declared {
     pub(crate) reads_pauses: bool,
     /// The roles of servers whose clients depend on how often a fault can close their connections.
     pub(crate) reads_resets: Vec<String>,
+    /// Whether its stores have further races after the [first](crate::model::Breadth) search.
+    pub(crate) wider_stores: bool,
     /// Whether it depends on the [edition](crate::model::Edition).
     pub(crate) editions: bool,
     /// The marks that its timers, options and messages may have.

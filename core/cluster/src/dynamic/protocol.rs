@@ -74,6 +74,8 @@ pub struct Setting {
     pub tick_ms: Option<u32>,
     /// A higher bound on abandoned calls, if the protocol declares `default_late`.
     pub late: Option<u32>,
+    /// Whether stores have all their races, if the protocol declares `wider_stores`.
+    pub has_all_races: bool,
     /// The edition, if the protocol declares `editions`.
     pub edition: Edition,
 }
@@ -293,6 +295,8 @@ pub enum Effect {
     Await(Term, Vec<usize>),
     /// The timer of the effect before this one ends a [session](crate::cluster#sessions) of this node.
     EndsSession(usize),
+    /// The step could have noticed a race that its store has only with [`Setting::has_all_races`].
+    WithholdsRaces,
 }
 
 /// The result of a handler.

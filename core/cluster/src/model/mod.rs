@@ -45,6 +45,7 @@ mod protocol;
 mod reduction;
 mod roster;
 mod rules;
+mod stores;
 mod symmetry;
 mod values;
 
@@ -78,6 +79,7 @@ pub use quorate_system::system::environment::{
 pub use reduction::Reductions;
 pub use roster::{Member, Roster};
 pub use rules::Fields;
+pub use stores::{StoreConnection, StoreRoles};
 pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};

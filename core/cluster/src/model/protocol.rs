@@ -8,7 +8,7 @@ use stateright::actor::{Actor, Envelope, Id};
 
 use super::{
     Cause, Countdown, Defaults, Deviation, Deviations, Environment, Facts, Hints, History, LogInvariant, NetworkKind,
-    Node, Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time, Topology,
+    Node, Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, StoreRoles, Time, Topology,
 };
 
 /// The description of a protocol.
@@ -97,6 +97,14 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     fn assumes_reliable_links(&self) -> bool {
         false
     }
+
+    /// The roles that are ready-made stores. `protocol!` implements this and the next method.
+    fn store_roles(&self) -> Option<&dyn StoreRoles<Self::Actor>> {
+        None
+    }
+
+    /// Gives those stores the environment of a check, before its first step.
+    fn prepare_stores(&mut self, environment: &Environment) {}
 
     /// A perfect failure detector for nodes that stay down: the message that such a node sends to all others as it
     /// crashes. A node that restarts can send it in `on_start`.

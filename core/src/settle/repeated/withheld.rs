@@ -26,7 +26,7 @@ use crate::settle::inquiry::with_verdict;
 use crate::settle::question::Question;
 use crate::settle::verdicts::Answer;
 
-const LATE_EFFECTS: &str = "crashes before a save or a fact that follows another effect were not searched";
+const LATE_EFFECTS: &str = "crashes between the effects of a step, or the rarer races of a store, were not searched";
 const ALL_STEPS: &str = "messages that are lost in a crash, or that arrive late or out of order, were not searched";
 const IGNORED: &str = "states in which an ignored message is gone were not searched";
 const STARTS: &str = "crashes within the first start of a node were not searched";

@@ -39,10 +39,14 @@ pub fn instance_of_finding(code: &Code, entry: &dyn Entry) -> Instance {
 /// quorum, whose order is now chosen in a further step.
 fn with_result(instance: Instance, entry: &dyn Entry, has_result: &dyn Fn(&dyn Explain) -> bool) -> Instance {
     let is_current = instance.environment.interpretation.edition == Edition::Current;
-    let former = entry.internals().editions.in_edition(&instance, Edition::FormerOrders).filter(|_| is_current);
     let confirms = |instance: &Instance| entry.build(instance).is_ok_and(|system| has_result(&*system));
 
-    former.filter(|former| !confirms(&instance) && confirms(former)).unwrap_or(instance)
+    let editions = [Edition::FormerStores, Edition::FormerOrders].into_iter().filter(|_| is_current);
+    let formers = Vec::from_iter(editions.filter_map(|it| entry.internals().editions.in_edition(&instance, it)));
+    if formers.is_empty() || confirms(&instance) {
+        return instance;
+    }
+    formers.into_iter().find(confirms).unwrap_or(instance)
 }
 
 /// `impossible` returns the first step of the run that a system cannot take.

@@ -229,7 +229,6 @@ impl<S: Clone + Ord> Redis<S> {
     }
 
     /// Sends the subscribers of [`WRITES`] a notice of an expiry that has happened earlier.
-    #[cfg(feature = "python")]
     pub(crate) fn notify_of(&mut self, key: Word) -> Effects<Reply, S> {
         self.published.push((WRITES.into(), key));
         self.announce(Effects::default())

@@ -22,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate::model::{CountDown, Countdown, Refusal};
 use serde::Serialize;
 
+pub(crate) use self::wire::Event;
 pub use self::wire::{Change, CreateMode, Error, Reply, Request, Stat};
 use super::{Effects, Expiry, Session, Store, Word};
 use crate::deadlines::Deadlines;
@@ -160,7 +161,7 @@ impl ZooKeeper {
                 self.watches.extend(watch(path, *is_watched, Watch::Children));
                 Reply::Children(self.children(path).rev().map(str::to_owned).collect(), stat)
             }
-            Request::Ping => Reply::Done,
+            Request::Ping | Request::Sync => Reply::Done,
             Request::Close => {
                 session.into_iter().for_each(|session| self.end(session, effects));
                 Reply::Done

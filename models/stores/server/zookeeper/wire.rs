@@ -29,6 +29,8 @@ pub enum Request {
     Ping,
     /// Ends the session.
     Close,
+    /// Lets the server of the client apply all writes, so that later reads see them.
+    Sync,
 }
 
 impl Request {
@@ -36,7 +38,7 @@ impl Request {
         match self {
             Self::Create(path, ..) | Self::Delete(path, _) | Self::Set(path, ..) => Some(path),
             Self::Exists(path, _) | Self::Get(path, _) | Self::Children(path, _) => Some(path),
-            Self::Ping | Self::Close => None,
+            Self::Ping | Self::Close | Self::Sync => None,
         }
     }
 }
@@ -133,12 +135,28 @@ pub enum Reply {
     Watched(String, Change),
     /// An event: the session has expired.
     Expired,
+    /// An event of a [ready-made role](crate::role): the client has connected again, and still has its session.
+    Resumed,
+}
+
+/// What an ensemble sends besides its replies.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, quorate::Rename)]
+pub(crate) enum Event {
+    Watched(String, Change),
+    Expired,
+    /// A request names a session that has expired.
+    Rejected,
+    /// The server closes the connection. The answers that follow are lost.
+    Closed,
+    /// The client can connect again.
+    Reachable,
+    Resumed,
 }
 
 plain! {
     enum Request {
         Create(path, data, mode), Delete(path, version), Set(path, data, version), Exists(path, watch), Get(path, watch),
-        Children(path, watch), Ping, Close
+        Children(path, watch), Ping, Close, Sync
     }
     struct CreateMode { is_ephemeral, is_sequential }
     struct Stat { czxid, mzxid, version, cversion, owner, child_count }
@@ -164,6 +182,7 @@ impl Display for Request {
             Self::Get(path, watch) => write!(f, "getData {path}{}", watched(watch)),
             Self::Children(path, watch) => write!(f, "getChildren {path}{}", watched(watch)),
             Self::Ping => f.write_str("resume the session"),
+            Self::Sync => f.write_str("sync"),
             Self::Close => f.write_str("close the session"),
         }
     }
@@ -179,6 +198,7 @@ impl Display for Reply {
             Self::Done => f.write_str("ok"),
             Self::Error(error) => write!(f, "{error:?}"),
             Self::Watched(path, change) => write!(f, "watch event for {path}: {change:?}"),
+            Self::Resumed => f.write_str("session resumed"),
             Self::Expired => f.write_str("the session has expired"),
         }
     }

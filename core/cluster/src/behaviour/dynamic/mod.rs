@@ -220,7 +220,7 @@ impl Dynamic {
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
             Effect::Record(_) | Effect::Return(_) => Some(Command::Record),
             Effect::Invoke(_) => Some(Command::Invoke),
-            Effect::Caller(_) | Effect::Note(_) | Effect::Caveat(_) => None,
+            Effect::Caller(_) | Effect::Note(_) | Effect::Caveat(_) | Effect::WithholdsRaces => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
         Reaction { state: data.number(Kind::State, &outcome.state), commands }
@@ -311,6 +311,9 @@ impl Behaviour for Dynamic {
         add(Declaration::Tasks);
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);
+        }
+        if declared.wider_stores {
+            add(Declaration::WiderStores);
         }
         if declared.counts_all_restarts {
             add(Declaration::CountsAllRestarts);
@@ -661,6 +664,10 @@ impl Diagnostics for Dynamic {
 
     fn omissions(&self, _: bool) -> Vec<Caveat> {
         self.usage.caveats()
+    }
+
+    fn withholds_races(&self) -> bool {
+        self.usage.withholds_races()
     }
 
     fn unused(&self, is_timed: bool) -> Vec<Oversight> {

@@ -26,6 +26,7 @@ struct Seen {
     /// By role and range: the smallest node and timer.
     durations: BTreeMap<(&'static str, Duration, Duration), (usize, Term)>,
     caveats: BTreeSet<Caveat>,
+    withholds_races: bool,
 }
 
 impl Usage {
@@ -41,6 +42,9 @@ impl Usage {
             self.seen().caveats.insert(caveat.clone());
         }
         for effect in &outcome.effects {
+            if matches!(effect, Effect::WithholdsRaces) {
+                self.seen().withholds_races = true;
+            }
             if let Effect::SetTimer(timer, range) = effect
                 && !range.end.is_zero()
             {
@@ -54,6 +58,10 @@ impl Usage {
 
     pub(super) fn caveats(&self) -> Vec<Caveat> {
         self.seen().caveats.iter().cloned().collect()
+    }
+
+    pub(super) fn withholds_races(&self) -> bool {
+        self.seen().withholds_races
     }
 
     /// The code that no step has reached, and without `is_timed` the durations of timers.

@@ -239,7 +239,9 @@ trait FromInstance: Protocol {
 
     fn erased_from(instance: &Instance) -> Result<Erased, BuildError> {
         Self::accepts(&instance.environment).map_err(BuildError::Refused)?;
-        Ok(Self::instantiated(instance)?.erased())
+        let mut protocol = Self::instantiated(instance)?;
+        protocol.prepare_stores(&instance.environment);
+        Ok(protocol.erased())
     }
 }
 

@@ -4,7 +4,7 @@
 //! serves a key after its deadline. Today that key has expired, so the run does not replay. It is tried again in the
 //! edition of 0.7, in which `expires_keys_in_pauses` is off, and there it replays.
 //!
-//! | rule | current | 0.8 and 0.9 | 0.7 | 0.6 and earlier |
+//! | rule | current | 0.8 to 0.10 | 0.7 | 0.6 and earlier |
 //! |---|---|---|---|---|
 //! | `counts_down_times` | on | on | on | |
 //! | `counts_down_for_sessions` | on | on | | |
@@ -35,8 +35,8 @@ pub(crate) struct EditionRules {
     /// The [assumption about resends](crate::model::Protocol::RETRY_BOUND) ignores a message to a node that stays down
     /// or cut off, because no resend could arrive either. Without this rule, such a message counts as lost.
     pub(crate) ignores_futile_resends: bool,
-    /// A model in another language runs with its library as it is today. Without this rule, the model is started again,
-    /// and its library gets the edition to imitate.
+    /// A model in another language runs with its library as it is today. Without this rule, the model is started again
+    /// with the library of 0.10, which also imitates the earlier ones.
     pub(crate) uses_current_library: bool,
 }
 
@@ -51,13 +51,13 @@ impl EditionRules {
     };
 
     // Each version has the rules of the next one, without those that the next one has introduced.
-    const VERSION_0_9: Self = Self { uses_current_library: false, ..Self::CURRENT };
+    const VERSION_0_10: Self = Self { uses_current_library: false, ..Self::CURRENT };
     const VERSION_0_7: Self = Self {
         counts_down_for_sessions: false,
         counts_sessions_from_last_ping: false,
         expires_keys_in_pauses: false,
         ignores_futile_resends: false,
-        ..Self::VERSION_0_9
+        ..Self::VERSION_0_10
     };
     const VERSION_0_6: Self = Self { counts_down_times: false, ..Self::VERSION_0_7 };
 
@@ -65,7 +65,7 @@ impl EditionRules {
     pub(crate) fn of(edition: Edition) -> Self {
         match edition {
             Edition::Current => Self::CURRENT,
-            Edition::FormerOrders => Self::VERSION_0_9,
+            Edition::FormerStores | Edition::FormerOrders => Self::VERSION_0_10,
             Edition::FormerSessions => Self::VERSION_0_7,
             Edition::FormerDeadlines | Edition::FormerCalls | Edition::FormerNames | Edition::FormerRules => {
                 Self::VERSION_0_6
@@ -86,6 +86,7 @@ pub(crate) fn may_differ_from_next_edition(edition: Edition, environment: &Envir
         Edition::FormerDeadlines => is_timed && environment.crashes.total.allows_any(),
         // The current edition has no later one, and the others change only the Python library.
         Edition::Current
+        | Edition::FormerStores
         | Edition::FormerOrders
         | Edition::FormerCalls
         | Edition::FormerNames
@@ -98,8 +99,9 @@ mod tests {
     use super::*;
     use crate::model::{Budget, Time, Timing};
 
-    const EDITIONS: [Edition; 7] = [
+    const EDITIONS: [Edition; 8] = [
         Edition::Current,
+        Edition::FormerStores,
         Edition::FormerOrders,
         Edition::FormerSessions,
         Edition::FormerDeadlines,
@@ -122,7 +124,10 @@ mod tests {
         let (current, of_0_7, earlier) = (rules(true, true), rules(true, false), rules(false, false));
         let of_0_9 = EditionRules { uses_current_library: false, ..current };
 
-        assert_eq!(EDITIONS.map(EditionRules::of), [current, of_0_9, of_0_7, earlier, earlier, earlier, earlier]);
+        assert_eq!(
+            EDITIONS.map(EditionRules::of),
+            [current, of_0_9, of_0_9, of_0_7, earlier, earlier, earlier, earlier]
+        );
     }
 
     #[test]

@@ -99,6 +99,12 @@ macro_rules! containers {
             }
         }
 
+        impl<T: $Trait, E: $Trait> $Trait for Result<T, E> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.as_ref().map(|value| value.$method(names)).map_err(|error| error.$method(names))
+            }
+        }
+
         impl<T: $Trait> $Trait for Box<T> {
             fn $method(&self, names: &Renaming<'_>) -> Self {
                 Self::new((**self).$method(names))

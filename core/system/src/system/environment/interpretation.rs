@@ -37,7 +37,8 @@ pub enum Breadth {
     /// Steps are atomic, and a crash loses no message, unless the check states otherwise.
     #[default]
     First,
-    /// A crash may also come before a save or a fact that is not the first effect of its step.
+    /// A crash may also come before a save or a fact that is not the first effect of its step. Stores have all their
+    /// races, such as stale reads.
     LateEffects,
     /// A crash may also prevent sends and lose messages, and a request may outlive its connection.
     All,
@@ -50,6 +51,8 @@ pub enum Edition {
     /// Nothing.
     #[default]
     Current,
+    /// Version 0.10: the Python library has the rules of the stores.
+    FormerStores,
     /// Version 0.9: the answers of a quorum are sorted, a task that is held may fail unnoticed, and each call of an action
     /// has its own fairness.
     FormerOrders,
@@ -69,8 +72,14 @@ pub enum Edition {
 
 impl Edition {
     /// Those in which a stored run or checkpoint may have been written, latest first.
-    pub const OF_RELEASES: [Self; 5] =
-        [Self::FormerOrders, Self::FormerSessions, Self::FormerDeadlines, Self::FormerCalls, Self::FormerNames];
+    pub const OF_RELEASES: [Self; 6] = [
+        Self::FormerStores,
+        Self::FormerOrders,
+        Self::FormerSessions,
+        Self::FormerDeadlines,
+        Self::FormerCalls,
+        Self::FormerNames,
+    ];
 }
 
 /// How thoroughly a cluster looks for the timeouts that need no budget.

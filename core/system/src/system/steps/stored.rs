@@ -11,10 +11,37 @@ use std::cmp::Ordering;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::system::{Cut, InFlight, Value, present};
+use crate::system::{Cut, InFlight, Payload, Value, present};
 
 /// The key of the stored choice that is a failed save.
 pub(super) const FAILED_SAVE_KEY: &str = "try_save() error";
+
+/// Since 0.10, the library's protocols on SQL give their queries an order, which is this field of a message.
+const ADDED_FIELD: &str = "is_by_id";
+
+impl super::Action {
+    /// Removes what the versions before 0.10 did not write of this step. Returns whether there was any such field.
+    pub fn without_added_fields(&mut self) -> bool {
+        match self {
+            Self::Deliver { message, .. } | Self::Drop { message, .. } | Self::Duplicate { message, .. } => {
+                remove_added_field(message)
+            }
+            Self::CrashWithin { step, .. } => step.without_added_fields(),
+            _ => false,
+        }
+    }
+}
+
+fn remove_added_field(message: &mut Value) -> bool {
+    match message {
+        Value::Variant { payload: Payload::Values(values), .. } => values.iter_mut().any(remove_added_field),
+        Value::Variant { payload: Payload::Fields(fields), .. } | Value::Record { fields, .. } => {
+            let is_removed = fields.extract_if(.., |(name, _)| name == ADDED_FIELD).count() > 0;
+            is_removed || fields.iter_mut().any(|(_, value)| remove_added_field(value))
+        }
+        _ => false,
+    }
+}
 
 /// It borrows its values, so that comparing two actions copies nothing.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -14,20 +14,19 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::swap;
 
 use quorate::Id;
+use quorate::model::Ids;
 
 use crate::server::zookeeper::{Change, Reply, Stat, Watch, ZooKeeper};
 use crate::server::{Effects, Word};
 
 type Nodes = BTreeMap<String, (Word, Stat)>;
 
-#[derive(Clone)]
-pub(super) struct Followers {
-    /// The clients whose servers may lag.
-    pub(super) clients: BTreeSet<Id>,
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
+pub(crate) struct Followers {
     /// For each server that lags, by its client: the nodes before each write that it has yet to apply, oldest first.
-    pub(super) backlogs: BTreeMap<Id, VecDeque<Nodes>>,
+    pub(crate) backlogs: BTreeMap<Id, VecDeque<Nodes>>,
     /// The clients that have closed their session. The next one begins with a transaction, so it sees all writes so far.
-    pub(super) stopped: BTreeSet<Id>,
+    pub(crate) stopped: BTreeSet<Id>,
 }
 
 impl Followers {
@@ -51,16 +50,17 @@ impl Followers {
         effects
     }
 
-    /// Runs a transaction on the leader. Only the server of the `writer` applies it at once.
+    /// Runs a transaction on the leader. Only the server of the `writer` applies it at once, and those that are not `lagging`.
     pub(super) fn write(
         &mut self,
         writer: Option<Id>,
+        lagging: Ids,
         tree: &mut ZooKeeper,
         transaction: impl FnOnce(&mut ZooKeeper) -> Effects<Reply>,
     ) -> Effects<Reply> {
         let earlier = writer.map(|writer| self.catch_up(writer, tree)).unwrap_or_default();
         let others: Vec<Id> =
-            self.clients.difference(&self.stopped).copied().filter(|client| Some(*client) != writer).collect();
+            lagging.iter().filter(|client| !self.stopped.contains(client) && Some(*client) != writer).collect();
         if others.is_empty() {
             return earlier.followed_by(transaction(tree));
         }

@@ -3,34 +3,62 @@
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::hosted::{Hosted, Outcome, dict, item, or_default};
-use crate::plain::{Plain, tagged, tuple};
+use super::hosted::{Hosted, Outcome, dict, item, or_default, stated_or, unless_zero};
+use crate::plain::{Plain, plain, tagged, tuple};
 use crate::server::Word;
 use crate::server::etcd::{self, Etcd, Relation, Target};
+use crate::service::Setting;
+use crate::service::clients::Client;
+use crate::service::clients::python::PYTHON_ETCD3;
+use crate::service::etcd::{Options, Server, Step};
 
-impl Hosted for Etcd {
-    fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
+plain! {
+    enum Step { MissRenewal(lease), Compact }
+}
+
+impl Hosted for Server {
+    const CLIENT: Client = PYTHON_ETCD3;
+
+    type Options = Options;
+
+    fn options(stated: &Term) -> Option<Options> {
+        let usual = Options::default();
+        Some(Options {
+            expiries: Plain::read(&stated["expiries"])?,
+            min_ttl_ms: stated_or(&stated["min_ttl_ms"], usual.min_ttl_ms)?,
+            revokes_within_ms: stated_or(&stated["revokes_within_ms"], usual.revokes_within_ms)?,
+            compacts: stated_or(&stated["compacts"], usual.compacts)?,
+        })
+    }
+
+    fn load(request: &Term, live: &Term, options: Options, setting: Setting) -> Option<Self> {
+        let stored = &request["stored"];
         let (watches, future_watches) = or_default(live)?;
-        Some(Self {
+        let etcd = Etcd {
             keys: or_default(item(stored, "keys"))?,
-            revision: Option::read(item(stored, "revision"))?.unwrap_or(Self::default().revision),
+            revision: stated_or(item(stored, "revision"), Etcd::default().revision)?,
             leases: or_default(item(stored, "leases"))?,
             granted: or_default(item(stored, "granted"))?,
             history: Plain::read(item(stored, "history"))?,
             watches,
             future_watches,
-        })
+        };
+        let [expired_count, compacted] = ["expired", "compacted"].map(|key| or_default(item(stored, key)));
+        Some(Self { options, setting, etcd, expired_count: expired_count?, compacted: compacted? })
     }
 
     fn save(&self) -> (Term, Term) {
+        let Etcd { keys, revision, leases, granted, history, watches, future_watches } = &self.etcd;
         let parts = [
-            ("keys", self.keys.term()),
-            ("revision", self.revision.term()),
-            ("leases", self.leases.term()),
-            ("granted", self.granted.term()),
+            Some(("keys", keys.term())),
+            Some(("revision", revision.term())),
+            Some(("leases", leases.term())),
+            Some(("granted", granted.term())),
+            history.as_ref().map(|history| ("history", history.term())),
+            unless_zero("expired", self.expired_count),
+            unless_zero("compacted", self.compacted),
         ];
-        let history = self.history.as_ref().map(|history| ("history", history.term()));
-        (dict(parts.into_iter().chain(history)), (self.watches.term(), self.future_watches.term()).term())
+        (dict(parts.into_iter().flatten()), (watches.term(), future_watches.term()).term())
     }
 
     fn request(command: &Term) -> Option<etcd::Request> {
@@ -57,7 +85,8 @@ impl Hosted for Etcd {
             etcd::Reply::Txn { revision, succeeded, found } => (succeeded, revision, found).term(),
             etcd::Reply::Granted(lease) => lease.term(),
             etcd::Reply::Done => Term::Null,
-            etcd::Reply::LeaseNotFound => return Err(("LeaseNotFound", reply.to_string())),
+            etcd::Reply::LeaseNotFound => return Err(("LeaseNotFound", reply.to_string().term())),
+            etcd::Reply::Compacted(revision) => return Err(("RevisionCompactedError", revision.term())),
             etcd::Reply::DuplicateKey => Refusal::new("etcd rejects a transaction that writes a key twice").raise(),
             etcd::Reply::Put(found) => found.term(),
             etcd::Reply::Deleted(key, revision) => {
