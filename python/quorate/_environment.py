@@ -82,7 +82,7 @@ class Settings:
         return bool(chosen.get("server_crashes"))
 
     def paused_nodes(self) -> list[Any]:
-        """The nodes that the check can pause. It is known only to a model with a store that depends on it."""
+        """The nodes that the check can pause. Only a model with a store knows them."""
         if not chosen.get("pauses"):
             return []
         roles = [role["name"] for role in declared["roles"] if role["count"]]
@@ -325,7 +325,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
     _connect_stores(stores)
 
     settings.has_unordered_answers = any(store._role._has_unordered_answers for store in stores)
-    may_time_out = any(store._role._client().timeouts_max != 0 for store in stores)
+    may_time_out = bool(stores and chosen.get("pauses"))
     actions = [it for node in context.nodes for it in node._role._actions.values()]
     has_alternatives = any(it.has_alternatives for it in actions)
     keys: dict[str, Any] = {
@@ -336,7 +336,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "reads_network": bool(callers or stores),
         "reads_setting": bool(callers),
         "reads_resets": sorted({store._role_name for store in stores}),
-        "reads_pauses": any(store._role._reads_pauses() for store in stores),
+        "reads_pauses": bool(stores),
         "wider_stores": any(store._role._has_wider_races() for store in stores),
         "editions": bool(plans or callers or has_alternatives or any(node._role._is_store for node in context.nodes)),
         "marks": [

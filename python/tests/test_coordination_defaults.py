@@ -137,7 +137,9 @@ class Sessions(StoreCase):
         body = 'if not await store.exists("/a"):\n    await store.create("/a", ephemeral=True)\n    return\n'
         body += 'await sleep({})\nassert not await store.exists("/a")'
         for options, seconds, code in (("", 4, 1), ("", 6, 0), (", tick_time=0", 4, 0)):
-            self.script(f"stores.ZooKeeper.one(timeout=3{options})", body.format(seconds), "timing(delay=0)")
+            self.script(
+                f"stores.ZooKeeper.one(timeout=3, longest_lag=0{options})", body.format(seconds), "timing(delay=0)"
+            )
             self.quorate("""check model.py --crashes '{total=1,of=["client"]}' --property handlers-behave""", code)
 
 
@@ -239,7 +241,7 @@ class Etcd(StoreCase):
         self.script(
             "stores.Etcd.one()", 'events = await store.watch("k")\nawait store.put("k2", 1)\nawait anext(events)'
         )
-        self.quorate("check model.py", 2, "use `watch_prefix`")
+        self.quorate("check model.py", 1, "watch k =>", "ends is violated")
 
     def test_a_key_outlives_a_short_lease(self):
         body = 'await store.put("k", 1, await store.grant({}))\nawait sleep({})\nassert not await store.get("k")'

@@ -134,7 +134,7 @@ class NothingTested(Specs):
 class ChosenOmissions(StoreCase, Specs):
     def children(self, use):
         body = f'names = await store.get_children("/")\nassert {use}'
-        self.script('stores.ZooKeeper.one(nodes={f"/{it}": 1 for it in "abdef"})', body)
+        self.script('stores.ZooKeeper.one(nodes={f"/{it}": 1 for it in "abdefg"})', body)
 
     def test_a_proof_with_one_of_several_orders_must_be_accepted(self):
         self.children('names[0] != "c"')

@@ -141,7 +141,7 @@ class PausedRedis(StoreCase):
             await sleep(1)
             assert await store.get("k") == 1
             """
-        self.script('Redis.one(data={"k": 5}, ttl={"k": 1000})', body, head)
+        self.script('Redis.one(data={"k": 5}, ttl={"k": 1000}, socket_timeout=None)', body, head)
         self.quorate(f"check model.py {PAUSE}", 0)
 
     def test_a_request_at_the_deadline_may_find_the_key(self) -> None:

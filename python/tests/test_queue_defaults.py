@@ -39,7 +39,8 @@ class Queues(StoreCase):
                 count += await store.ack(1)
             assert count <= 2
             """
-        self.check('messages=["job"]', body, 0, head="")
+        self.check('messages=["job"]', body, 1, head="")
+        self.check('messages=["job"], duplicates=1', body, 0, head="")
         self.check('messages=["job"], duplicates=2', body, 1, head="")
         body = "await store.receive()\nawait store.ack(1)\nawait store.receive()"
         self.check('messages=["job"]', body, 1, "ends is violated", head="")

@@ -123,7 +123,7 @@ class Waiting(StoreCase):
             """
         head = 'timing(delay=0)\nWAIT = param("wait", 3)'
         self.script("stores.Redis.one()", body, head)
-        self.quorate("check model.py", 2, "`Redis.one(notice_delay=1)`", "`notice_delay=0`")
+        self.quorate("check model.py", 2, "`Redis.one(notice_delay=1)`", "a delay of 0")
         self.script("stores.Redis.one(notice_delay=0)", body, head)
         self.quorate("check model.py", 0)
         self.script("stores.Redis.one(notice_delay=2)", body, head)

@@ -4,8 +4,9 @@ import re
 import shutil
 import sys
 
-import released
 from support import Case, long
+
+import released
 
 
 class Released(Case):
@@ -127,8 +128,8 @@ class Released(Case):
     def test_a_model_with_zookeeper_from_release_0_9(self) -> None:
         self.assert_opens("0.9/zookeeper")
 
-    def assert_store_opens(self, store: str, check_with_checkpoint: str) -> None:
-        """Each check of the spec has a trace and a code with its name."""
+    def assert_store_opens(self, store: str, check_with_checkpoint: str, has_same_states: bool = False) -> None:
+        """Each check of the spec has a trace and a code with its name. A checkpoint of other states stays as it is."""
         self.copy_release(f"0.10/{store}")
         checks = re.findall(r'^name = "(.+)"', (self.folder / "spec.toml").read_text(), re.MULTILINE)
         runs = [f"{check}.{ending}" for check in checks for ending in ("json", "q1")]
@@ -138,11 +139,14 @@ class Released(Case):
         self.require_checkpoint()
         resume = f"check spec.toml --name {check_with_checkpoint} --resume saved"
         # A search from the start would end after one step.
-        self.quorate(f"{resume} --max-depth 1", 3, "no violation in the first 3 steps")
+        files = {it: it.read_bytes() for it in self.folder.glob("saved/*/*")}
+        text = "no violation in the first 3 steps" if has_same_states else "stays as it is"
+        self.quorate(f"{resume} --max-depth 1", 3, text)
+        self.assertTrue(has_same_states or files == {it: it.read_bytes() for it in self.folder.glob("saved/*/*")})
         self.quorate(resume, 1, "as-it-seems is violated")
 
     def test_redis_from_release_0_10(self) -> None:
-        self.assert_store_opens("redis", "late")
+        self.assert_store_opens("redis", "late", has_same_states=True)
 
     def test_sql_from_release_0_10(self) -> None:
         self.assert_store_opens("sql", "late")
@@ -154,7 +158,7 @@ class Released(Case):
         self.assert_store_opens("zookeeper", "answer")
 
     def test_a_queue_from_release_0_10(self) -> None:
-        self.assert_store_opens("queue", "repeat")
+        self.assert_store_opens("queue", "repeat", has_same_states=True)
 
     def test_a_bucket_from_release_0_10(self) -> None:
         self.assert_store_opens("bucket", "late")

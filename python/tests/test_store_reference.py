@@ -25,8 +25,8 @@ HANDLERS = ("disconnected", "execute", "expiry", "miss_pings", "start")
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 
 
-def classes(module):
-    tree = ast.parse((PYTHON / f"quorate/stores/_{module}.py").read_text(encoding="utf-8"))
+def classes(module, folder="stores/_"):
+    tree = ast.parse((PYTHON / f"quorate/{folder}{module}.py").read_text(encoding="utf-8"))
     constants = {ast.unparse(it.targets[0]): it.value for it in tree.body if isinstance(it, ast.Assign)}
     for node in ast.walk(tree):
         if isinstance(node, ast.arguments):
@@ -112,6 +112,8 @@ def page():
         "## Subscription",
         f"{about(subscription)} It is a [stream](#stream).",
         *methods("stream", subscription.body),
+        "## ReadTimeout",
+        about(classes("retries", "_tasks/")["ReadTimeout"]),
     ]
     return HEAD + "".join(f"\n{part}\n" for part in parts)
 

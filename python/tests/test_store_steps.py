@@ -220,13 +220,14 @@ class Guards(Compared):
     def test_a_read_of_one_part_is_a_question(self) -> None:
         model = """
             class Client(Node):
+                is_wrong = False
                 async def run(self):
-                    await store.get("k")
-                    await store.put("k", 1, await store.grant(2))
+                    ttl = await choose(2, 3)
+                    (renewal,) = await store.keep_alive(await store.grant(ttl))
+                    self.is_wrong = renewal.TTL != ttl
             store, client = stores.Etcd.one(expiries=0), Client.one()
-            faults(crashes={"total": 1, "of": [client], "restart": False})
-            @eventually_always
-            def freed(): return client.up or not store.keys
+            @always
+            def has_its_time(): return not client.is_wrong
             """
         unasked = "lambda self, name: stores._node.decode(self.stored.unnoticed)[name]"
         self.assert_needed(f"stores._node.Store._stored_part = {unasked}", model)

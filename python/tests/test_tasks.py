@@ -1,7 +1,8 @@
 """Tasks, calls, timeouts and connections, each with a model whose verdict depends on it."""
 
-import released
 from support import Case, long
+
+import released
 
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 

@@ -98,7 +98,7 @@ fn greet(launcher: &Launcher, request: &Json) -> Result<(Process, Json), String>
 
     // A process that has ended may still have given the reason.
     let sent = process.send(&format!("{preamble}{request}\n"));
-    let line = stores::receive(&mut process).map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
+    let line = process.receive().map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
     launcher.note_loaded(&process);
     let answer: Json = serde_json::from_slice(&line).map_err(|error| invalid(&line, &error))?;
     match (answer["error"].as_str(), &answer["version"]) {

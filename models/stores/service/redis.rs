@@ -47,7 +47,7 @@ const READS: [&str; 20] = [
 
 const UNSTATED_DELAY: &str = "Redis notifies of an expiry only when it finds the key, which takes longer the more keys it \
     has; state the longest delay, as in `Redis.one(notice_delay=1)` or `stores::Redis.notice_delay_ms(1000)`, or assume none \
-    with 0";
+    with a delay of 0";
 
 /// What Redis has after a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]

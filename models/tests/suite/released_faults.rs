@@ -1,4 +1,4 @@
-//! Files of 0.9 with the faults whose settings and steps have a stored form of their own.
+//! Released files with the faults and requests whose settings and steps have a stored form of their own.
 
 use quorate_test_support::released;
 
@@ -25,4 +25,13 @@ fn the_files_with_each_kind_of_fault_open() {
             assert!(code == Some(expected_code) && out.contains(expected), "{fault}: {command}\n{out}{err}");
         }
     }
+}
+
+/// The text of a query had fewer fields than today.
+#[test]
+fn a_run_with_a_query_of_sql_replays() {
+    let folder = Empty::new("released-query");
+    released::copy("library/0.2", &folder.0);
+    let (code, out, err) = folder.run(&["replay", "report.json"]);
+    assert!(code == Some(0) && out.contains("confirmed"), "{out}{err}");
 }

@@ -128,7 +128,7 @@ class Reader:
                     made.cell_contents = self.value(item)
             case "list" | "answers":
                 self.made[name] = made = []
-                made += map(self.value, inner)
+                made += map(self.value, inner["#set"] if type(inner) is dict else inner)
                 if tag == "answers":
                     open_orders.add(made)
             case "dict" | "map":

@@ -60,21 +60,22 @@ def _repeats_max(store: Any) -> int:
 
 
 def _in_ticks(ms: int) -> tuple[int, int]:
-    """The ticks around a time of the client, which should not make the model's own tick shorter."""
+    """The ticks around the timeout of a client, which should not make the model's own tick shorter."""
     tick_ms = settings.tick_ms or 1
     return ms // tick_ms * tick_ms, -(-ms // tick_ms) * tick_ms
 
 
 def _pause_ms(store: Any, count: int) -> int:
-    """The longest pause after `count` repeats."""
-    return _in_ticks(store._role._client().pauses_ms[count])[1]
+    """The longest pause after `count` repeats, rounded up to whole ticks or seconds, whichever are shorter."""
+    unit_ms = min(settings.tick_ms or 1000, 1000)
+    return int(-(-store._role._client().pauses_ms[count] // unit_ms) * unit_ms)
 
 
 def _can_time_out(store: Any, request: Json) -> bool:
     """Whether the client has a timeout for this request that the check can reach, and that others could notice."""
     ((name, fields),) = request.items()
     client = store._role._client()
-    if client.timeouts_max == 0 or name in store._role._blocking or fields.get("session") is not None:
+    if client.timeouts_max == 0 or name == "ExecuteBlocking" or fields.get("session") is not None:
         return False
     return not (client.retries and classify(store._role, name, fields))
 
@@ -90,6 +91,8 @@ def may_repeat(peer: Any, request: Json) -> bool:
 
 def keep(asking: Asking, key: Key, request: Json, count: int = 0, pauses: bool = False) -> None:
     """Lets a future keep its request, if the client may repeat that."""
+    if count:
+        key[0]._role._on_repeat()
     if may_repeat(key[0], request):
         asking.retries = asking.retries or Set()
         asking.retries.add((key, Opaque(request), count, pauses))

@@ -172,6 +172,9 @@ class Writer:
         if isinstance(value, Frame):
             return {"frame": self.frame(value)}
         if kind is list and (answers := open_orders.sorted_if_open(value)):
+            # Symmetry renames the nodes in a name, and then sorts only a set again.
+            if all(isinstance(it, str) for it in answers) and len(set(answers)) == len(answers):
+                return {"answers": {"#set": [self.value(item) for item in answers]}}
             return {"answers": [self.value(item) for item in answers]}
         if kind is list:
             return {"list": [self.value(item) for item in value]}

@@ -353,14 +353,14 @@ class Store(Node):
         return SimpleNamespace(**_ask(cls._kind, {"action": "client", "setting": _setting(), **stated}))
 
     @classmethod
+    def _on_repeat(cls) -> None:
+        """The client repeats a call in this step."""
+
+    @classmethod
     def _classify(cls, fields: Json) -> Json:
         """Whether the call in the message `Execute` is a read, and its fate if its connection closes."""
         call = {"command": fields["request"], "session": fields.get("session"), "opens": fields.get("opens")}
         return _ask(cls._kind, cls._question("classify", call))
-
-    @classmethod
-    def _reads_pauses(cls) -> bool:
-        return bool(cls._client().timeout_ms)
 
     @classmethod
     def _has_wider_races(cls) -> bool:
@@ -485,6 +485,9 @@ class Store(Node):
 
     def end_session(self, session: Any) -> None:
         self._act_for_sender("end_session", {"session": encode(session)})
+
+    def cancel_statement(self, session: Any) -> None:
+        self._act_for_sender("call", {"command": encode(("Cancel",)), "session": encode(session), "opens": "never"})
 
     def disconnected(self) -> None:
         self._act_for_sender("lose", {})

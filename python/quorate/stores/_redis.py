@@ -302,11 +302,12 @@ class Redis(Store):
     @classmethod
     def _omissions(cls) -> list[str]:
         is_limited = cls._options.get("expiries") is not None and not settings.is_timed()
-        is_repeating = cls._retries is None and bool(settings.resets() or cls._client().timeouts_max != 0)
-        return [
-            *["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited,
-            *["a client from redis-py's `from_url`, which has `retries=0`; this one is `Redis(host=)`"] * is_repeating,
-        ]
+        return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
+
+    @classmethod
+    def _on_repeat(cls) -> None:
+        if cls._retries is None:
+            caveat("assumes", "the client of Redis is `Redis(host=)`; one from `from_url` has `retries=0`")
 
     @classmethod
     def _fails_with_none(cls, message: dict[str, Any]) -> bool:
@@ -798,7 +799,7 @@ class Redis(Store):
         if watch.is_replaced:
             caveat("warning", "a task has watched the same keys again, which starts over; pass its last `watch`")
         _remember(self, None)
-        return _while_watching(watch.call(_results, ("MULTI", *commands), *names))  # type: ignore[no-any-return]
+        return _while_watching(watch.call(_results, ("MULTI", *commands), *names))  # type: ignore[return-value]
 
     @label("DEL {key} if it is {value}")
     def compare_and_delete(self, key: Any, value: Any) -> Reply[bool]:

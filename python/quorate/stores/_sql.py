@@ -13,7 +13,7 @@ from .._mentions import mentions
 from .._nodes import Ref, actions, background, labels, local
 from .._tasks import CancelledError, shield
 from .._tasks.waits import current_loop, running
-from .._values import Encoded, decode, encode, known
+from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
 from ._row_functions import at_present
 from ._row_orders import ANY_ORDER_DEFAULT, in_any_order, ranks, sort_keys
@@ -523,9 +523,6 @@ class Sql(Statements, Store):
             question = {**question, "options": {**question["options"], "ticks": running.loop.ticks}}
         return super()._ask_about_contents(question)
 
-    def cancel_statement(self, session: Any) -> None:
-        self._act_for_sender("call", {"command": encode(("Cancel",)), "session": encode(session), "opens": "never"})
-
     @classmethod
     def _for_label(cls, statement: Any) -> Any:
         from ._source import source
@@ -559,9 +556,7 @@ class Sql(Statements, Store):
         It is psycopg's with `autocommit=True`. To model one without that, put its statements into `conn.transaction()`.
         """
         if autocommit is None:
-            caveat(
-                "assumes", "`db.connect()` has `autocommit=True`, which is not the default of psycopg"
-            )
+            caveat("assumes", "`db.connect()` has `autocommit=True`, which is not the default of psycopg")
         elif autocommit is not True:
             refuse("the model has only `autocommit=True`; put the statements into `async with conn.transaction()`")
         return _connect(only_remote(self, "connect"), "connection", "again")

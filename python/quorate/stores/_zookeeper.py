@@ -305,10 +305,6 @@ class ZooKeeper(Store):
         return ConnectionLoss(message)
 
     @classmethod
-    def _reads_pauses(cls) -> bool:
-        return True
-
-    @classmethod
     def _has_wider_races(cls) -> bool:
         return bool(cls._options["stale_reads"])
 

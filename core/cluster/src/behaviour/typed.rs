@@ -992,7 +992,10 @@ impl<P: Protocol> Presentation for Typed<P> {
                 self.0.message_label(message).or_else(|| words::label(message))
             }
             Input::Timer(timer) => self.0.timer_label(self.timer(timer)).or_else(|| words::label(self.timer(timer))),
-            Input::Option { options, place } => self.0.choice_label(&self.options(options)[place as usize]),
+            Input::Option { options, place } => {
+                let choice = &self.options(options)[place as usize];
+                self.0.choice_label(choice).or_else(|| words::label(choice))
+            }
         };
         let full = match input {
             Input::Message(message) => words::in_words(&self.message(message).msg).map(|value| value.to_string()),

@@ -289,7 +289,8 @@ impl StepCache for AnyCluster {
 fn fits_edition(cluster: &AnyCluster, edition: Edition, saved: &[u32]) -> bool {
     let Some(fresh) = cluster.editions.as_ref().and_then(|build| build(edition)) else { return false };
 
-    matches!(caught(|| restore(&fresh.steps, saved)), Ok(Ok(())))
+    // Tables of another edition may name a step that this one lacks.
+    matches!(quietly(|| caught(|| restore(&fresh.steps, saved))), Ok(Ok(())))
 }
 
 impl Explain for AnyCluster {

@@ -2,13 +2,13 @@
 //!
 //! The *contents* of a store are its fields `stored` and `live`. Its code in Python learns about them by *questions* to
 //! the store in Rust: it executes a command, or reads one part. A call returns its questions, and all calls for one
-//! event form a tree. Here a client of etcd has lost its connection:
+//! event form a tree. Here a script of Redis takes a lock:
 //!
 //! ```text
-//! close the sessions of client0
-//! `- nothing has changed: which leases exist?
-//!    |- none:           no effect
-//!    `- one of client0: set the timer of that lease
+//! GET lock
+//! |- client1: answer False
+//! `- nil:     SET lock client0
+//!             `- OK: answer True
 //! ```
 //!
 //! In a state with other keys, quorate asks these questions itself, and follows the answers. If they lead to an outcome,
@@ -20,9 +20,6 @@
 //! answers so far it asks the same next question, or ends in the same way. That needs a step which has used the contents
 //! in no other way. `python/quorate/_dialogue.py` has the guards for that, and a step that fails one returns no
 //! questions.
-//!
-//! A copy of the handlers in Rust would need no call at all, but would have to follow each change of the library, and
-//! would not cover the methods of a subclass.
 
 use parking_lot::RwLock;
 use rustc_hash::FxHashMap;
