@@ -4,9 +4,8 @@ import re
 import shutil
 import sys
 
-from support import Case, long
-
 import released
+from support import Case, long
 
 
 class Released(Case):

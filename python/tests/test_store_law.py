@@ -28,7 +28,7 @@ def in_rust(content, has_first_failed, last):
 
 
 def in_python(*outcome):
-    return f"@sometimes\ndef {name_of(*outcome)}():\n    return shows{outcome}\n"
+    return f"from quorate import sometimes\n@sometimes\ndef {name_of(*outcome)}():\n    return shows{outcome}\n"
 
 
 def draw(seed):

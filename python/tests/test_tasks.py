@@ -1,8 +1,7 @@
 """Tasks, calls, timeouts and connections, each with a model whose verdict depends on it."""
 
-from support import Case, long
-
 import released
+from support import Case, long
 
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 

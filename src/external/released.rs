@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 use crate::text::numbers::hex;
 
 /// The modules as JSON, like [`LIBRARY`](super::LIBRARY), and compressed.
-const LIBRARY_0_10: &[u8] = include_bytes!("../../python/released/0.10.json.gz");
+const LIBRARY_0_10: &[u8] = include_bytes!("../../python/frozen/0.10.json.gz");
 
 /// The first line for an interpreter that serves this edition. It also changes `edition` to what that library expects.
 pub(super) fn library_for(edition: &mut Json) -> String {

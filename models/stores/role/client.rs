@@ -381,7 +381,7 @@ impl<'a> Turn<'a> {
             let may_time_out = !matches!(*timeouts, Timeouts::InPauses(most) if self.library.timeout_count >= most);
             match description.client.timeout_ms.filter(|_| may_time_out && !pending.is_blocking) {
                 _ if pending.is_pausing => {
-                    set(Alarm::Repeat, 0, description.client.pause_ms(pending.repeat_count - 1, setting))
+                    set(Alarm::Repeat, 0, description.client.pause_ms(pending.repeat_count - 1, setting));
                 }
                 Some(ms) if setting.is_timed => set(Alarm::TimeOut, ms, ms),
                 Some(_) => set(Alarm::TimeOutEarly, 0, 0),

@@ -117,7 +117,7 @@ impl Turn<'_> {
                 return self.library.ensembles.held.push_back((store, content));
             }
             Some(_) => {
-                self.links.report(self.link(store), &Note::FixedOrder("other orders of more than five children"))
+                self.links.report(self.link(store), &Note::FixedOrder("other orders of more than five children"));
             }
             None => {}
         }

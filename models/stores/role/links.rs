@@ -72,17 +72,17 @@ impl Links {
     /// `nodes` has the role of each node, and its description if it is a store.
     pub(super) fn new(nodes: Vec<(&str, Option<Description>)>, environment: &Environment) -> Self {
         let Environment { loss, duplicates, crashes, pauses, partitions, interpretation, .. } = environment;
-        let ids = |is_wanted: &dyn Fn(&(&str, Option<Description>)) -> bool| -> Ids {
-            (0..nodes.len()).filter(|node| is_wanted(&nodes[*node])).map(Id::from).collect()
+        let ids = |is_wanted: &dyn Fn(&str, bool) -> bool| -> Ids {
+            (0..nodes.len()).filter(|node| is_wanted(nodes[*node].0, nodes[*node].1.is_some())).map(Id::from).collect()
         };
         let targets = |budget: Budget, roles: &[String]| {
-            ids(&|(role, _)| budget.allows_any() && (roles.is_empty() || roles.iter().any(|it| it == role)))
+            ids(&|role, _| budget.allows_any() && (roles.is_empty() || roles.iter().any(|it| it == role)))
         };
         let crashing = targets(crashes.total, &crashes.of_roles);
         let ms = |ticks: Option<u32>| Some(ticks?.saturating_mul(environment.timing()?.tick_ms));
 
         let setting = Setting {
-            clients: ids(&|(_, description)| description.is_none()),
+            clients: ids(&|_, is_store| !is_store),
             is_timed: environment.timing().is_some(),
             delay_ms: ms(environment.timing().and_then(|timing| timing.delay.at_most).map(u32::from)),
             may_crash: false,

@@ -6,9 +6,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support import Case  # noqa: E402
-
 import released  # noqa: E402
+from support import Case  # noqa: E402
 
 
 class StoredFormats(Case):
