@@ -144,6 +144,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The database has one session for each client.
+        fn assumes_kind_stores(&self) -> bool {
+            true
+        }
+
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             let is_assumed = params.pool == 0 && params.scope == Scope::Session;
             Hints::default().assumes_if(is_assumed, "no pool shares a session between clients", "-p pool=2")

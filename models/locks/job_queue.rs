@@ -147,6 +147,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The database has one session for each client.
+        fn assumes_kind_stores(&self) -> bool {
+            true
+        }
+
         const GUARDS: &'static [&'static str] = &["timely"];
 
         fn hints(_: &Self::Params, environment: &Environment) -> Hints {

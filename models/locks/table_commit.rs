@@ -170,6 +170,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The versions of a table fit into one page of a list.
+        fn assumes_kind_stores(&self) -> bool {
+            true
+        }
+
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().progress_assumes(
                 "finishes",

@@ -74,6 +74,13 @@ quorate::protocol! {
     sometimes conflict(client) { client.iter().any(|c| c.phase == Phase::Rollback) }
     /// A client has booked.
     sometimes booked(client) { client.iter().any(|c| c.phase == Phase::Booked) }
+
+    impl {
+        /// The database has one session for each client.
+        fn assumes_kind_stores(&self) -> bool {
+            true
+        }
+    }
 }
 
 /// The committed number of bookings.

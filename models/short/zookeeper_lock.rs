@@ -128,6 +128,11 @@ quorate::protocol! {
     }
 
     impl {
+        /// The ensemble is one server, so it does not lag.
+        fn assumes_kind_stores(&self) -> bool {
+            true
+        }
+
         const GUARDS: &'static [&'static str] = &["timely-sessions"];
 
         fn hints(params: &Params, _: &Environment) -> Hints {

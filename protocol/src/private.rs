@@ -11,7 +11,9 @@ pub mod macros {
 
 /// For the crate `quorate-stores`.
 pub mod stores {
-    pub use quorate_cluster::model::{Breadth, FOREVER_MS, StoreConnection, StoreRoles, is_node_paused};
+    pub use quorate_cluster::model::{
+        Breadth, FOREVER_MS, Kindness, Matters, StoreConnection, StoreRoles, is_node_paused,
+    };
     pub use quorate_system::system::caveats::{Certainty, Kind as CaveatKind};
     pub use quorate_system::system::words::{Changes, serialize_store, serialize_text};
     pub use quorate_system::system::{Caveat, Mark};

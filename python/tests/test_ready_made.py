@@ -30,6 +30,17 @@ class ReadyMade(Case):
         self.quorate(f"check {model} -p case=busy", 2, "use another connection with `call_on`")
         self.quorate(f"check {model} -p case=wrong-store", 2, "which is a `stores::Redis`")
 
+    def test_a_role_around_a_plain_store_does_not_pass_without_the_runs_that_it_lacks(self):
+        model = self.copy("tests/laws/by_hand.rs")
+        for store, options in (("ZooKeeper", ""), ("Etcd", TIMED), ("Queue", ""), ("Sql", "--loss 1"), ("Bucket", "")):
+            with self.subTest(store):
+                check = f"check {model} -p store={store.lower()}"
+                self.quorate(f"{check} {options}", 3, f"`role server: stores::{store};`")
+                self.quorate(f"{check} {options} --allow kinder-store", 0)
+                self.quorate(f"{check} {options} -p is_stated=true", 0, "assumes")
+                if options:
+                    self.quorate(check, 0)
+
     def test_a_mistake_in_the_role_of_a_store_says_what_to_write(self):
         for declaration, text in (
             ("role redis: stores::Reddis;", "did you mean `Redis`?"),

@@ -168,6 +168,11 @@ impl<P: Program> Protocol for Async<P> {
         omissions::<P>(self.hosts.iter().map(Host::journal), is_complete)
     }
 
+    /// An async program has no ready-made roles.
+    fn assumes_kind_stores(&self) -> bool {
+        true
+    }
+
     fn is_fault(action: &Action) -> bool {
         matches!(action, Action::Timeout { timer: Value::Variant { name, .. }, .. } if name == "Fail" || name == "Break")
     }

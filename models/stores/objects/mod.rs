@@ -140,7 +140,10 @@ impl<C: Content> Bucket<C> {
                 .get(key)
                 .map_or(Reply::NotFound, |object| Reply::Object { content: object.content.clone(), tag: object.tag() }),
             Ask::Head(key) => self.objects.get(key).map_or(Reply::NotFound, |object| Reply::Head(object.meta())),
-            Ask::List(prefix) => Reply::Listed(self.list(prefix)),
+            Ask::List(prefix) => {
+                crate::kindness::ONE_PAGE.note();
+                Reply::Listed(self.list(prefix))
+            }
             Ask::Put { key, content, .. } => Reply::Stored(self.store(key.clone(), content.clone())),
             Ask::Delete { key, .. } => {
                 self.objects.remove(key);

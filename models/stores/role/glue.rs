@@ -3,7 +3,7 @@
 //! A method of [`Calls`] only leaves its intent among the effects of the handler. When the handler has returned, [`handle`]
 //! gives each intent to the client library, and puts the library's effects in its place.
 
-use quorate::__private::stores::{Caveat, Input, Mark, Roles, StoreConnection, StoreRoles};
+use quorate::__private::stores::{Caveat, Input, Kindness, Mark, Roles, StoreConnection, StoreRoles};
 use quorate::model::{Cause, Environment, Protocol};
 use quorate::short::{Context, Member};
 use quorate::{Envelope, Id};
@@ -109,6 +109,9 @@ pub fn serve<P: WithStores, T: ReadyMade>(
     };
 
     let server::Output { disk, effects } = store.step(cx.id(), server::Input(cause), cx.protocol().links());
+    // This role has all that its plain model lacks.
+    Kindness::take_noted();
+
     if let Some(disk) = disk {
         cx.out().save(saved(disk));
     }

@@ -357,6 +357,9 @@ impl Store for Etcd {
                 }
             }
             Request::Grant(ttl) => {
+                if ttl.is_some() {
+                    crate::kindness::PUNCTUAL_LEASES.note();
+                }
                 let count = self.granted.entry(session.client()).or_default();
                 let too_many = || Refusal::new("a client asks for more than 255 leases; bound its rounds").raise();
                 *count = count.checked_add(1).unwrap_or_else(too_many);

@@ -291,6 +291,9 @@ impl Store for Queue {
     type Reply = Reply;
 
     fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        if !self.races.is_off && matches!(request, Request::Receive(_) | Request::TryReceive(_)) {
+            crate::kindness::ONE_DUPLICATE.note();
+        }
         with_offers(self, None, |queue| queue.execute(session, request))
     }
 

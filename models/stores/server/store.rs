@@ -258,6 +258,9 @@ impl<C: Content> Store for Bucket<C> {
     type Reply = objects::Reply<C>;
 
     fn serve(&mut self, session: Session, ask: &Self::Request) -> Effects<Self::Reply> {
+        if matches!(ask, objects::Ask::Put { condition, .. } if *condition != objects::Condition::Always) {
+            crate::kindness::NO_CONFLICTS.note();
+        }
         vec![(session, self.apply(ask))].into()
     }
 

@@ -76,6 +76,10 @@ impl Database {
 
     /// Runs a statement until it ends, waits, or has one of the [choices](Self::choices).
     pub(crate) fn begin_statement(&mut self, session: Session, statement: Statement, observers: Observers) -> Replies {
+        if matches!(statement, Statement::Begin(_) | Statement::Advisory(..)) {
+            crate::kindness::ONE_SESSION.note();
+        }
+
         let rules = self.rules(observers);
         let order = Order::of(&statement, statement.sort_keys(), rules);
         self.execute_with(session, statement, order, rules, &mut no_functions)

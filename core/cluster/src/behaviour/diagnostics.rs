@@ -5,6 +5,8 @@
 
 use quorate_system::system::{Caveat, Oversight};
 
+use crate::model::Matters;
+
 /// Likely mistakes in a protocol, and the parts of it that the steps so far have not covered.
 pub trait Diagnostics {
     /// Known places in the code that may break its symmetry, each as a phrase.
@@ -20,6 +22,11 @@ pub trait Diagnostics {
     /// Whether a step so far could have noticed a race that a store has only after the [first](crate::model::Breadth) search.
     fn withholds_races(&self) -> bool {
         false
+    }
+
+    /// What the steps so far have left out of the stores that the protocol serves itself.
+    fn kindnesses(&self) -> Vec<(Matters, Caveat)> {
+        Vec::new()
     }
 
     /// The code that the steps so far have not reached, and the durations that an untimed search ignores.

@@ -8,8 +8,10 @@
 use std::any::{Any, type_name};
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::sync::atomic::{self, AtomicU64};
 
+use parking_lot::Mutex;
 use quorate_system::refusal::Breakdown;
 use quorate_system::running::attempt;
 use quorate_system::store::{AnyValue, cast};
@@ -25,8 +27,8 @@ use super::{
     Recording, StepView, View, WorldView,
 };
 use crate::model::{
-    Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
-    Step, StepCondition, StoragePart, StoreRoles, Symmetry, World,
+    Assumption, Cause, ChoiceKey, Condition, History, Kindness, Matters, Node, Observable, Property, Protocol, Reading,
+    Renaming, Roster, Step, StepCondition, StoragePart, StoreRoles, Symmetry, World,
 };
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
@@ -67,6 +69,31 @@ struct Tables<P: Protocol> {
     symmetry: Option<Symmetry<P>>,
     parts: Vec<StoragePart<StorageOf<P>>>,
     reading_messages: Readers,
+    kindnesses: Kindnesses,
+}
+
+/// What the stores in each node have noted.
+#[derive(Default)]
+struct Kindnesses(Mutex<BTreeSet<(usize, Kindness)>>);
+
+impl Kindnesses {
+    /// Notes from before a handler are those of other code, such as a property.
+    #[inline(never)]
+    fn begin_handler() {
+        Kindness::take_noted();
+    }
+
+    #[inline(never)]
+    fn end_handler(&self, node: usize) {
+        for kindness in Kindness::take_noted() {
+            self.0.lock().insert((node, kindness));
+        }
+    }
+
+    fn caveats(&self, outline: &Outline, is_stated: bool) -> Vec<(Matters, Caveat)> {
+        let noted = self.0.lock();
+        noted.iter().map(|(node, it)| (it.matters, it.caveat(&outline.members[*node].role, is_stated))).collect()
+    }
 }
 
 /// The conditions that have read the messages in flight, with a bit for each. Those from 63 on share the last bit.
@@ -148,6 +175,7 @@ pub(crate) trait Erase: Protocol {
 
         let tables = Tables {
             untyped: untyped(<Typed<Self>>::datum),
+            kindnesses: Kindnesses::default(),
             roster: self.roster(),
             dependencies: dependencies(&properties, &assumptions),
             properties,
@@ -630,6 +658,7 @@ impl<P: Protocol> Handlers for Typed<P> {
         let id = Id::from(node);
         let mut out = Out::new();
         let mut state = Cow::Borrowed(self.state(before));
+        Kindnesses::begin_handler();
         match input {
             Input::Message(message) => {
                 let envelope = self.message(message);
@@ -640,6 +669,7 @@ impl<P: Protocol> Handlers for Typed<P> {
                 actor.on_random(id, &mut state, &self.options(options)[place as usize], &mut out);
             }
         }
+        self.1.kindnesses.end_handler(node);
         let after = match &state {
             Cow::Borrowed(_) => before,
             Cow::Owned(state) => self.data().number(Kind::State, state),
@@ -1043,6 +1073,10 @@ impl<P: Protocol> Diagnostics for Typed<P> {
             omissions.append(&mut stores.caveats());
         }
         omissions
+    }
+
+    fn kindnesses(&self) -> Vec<(Matters, Caveat)> {
+        self.1.kindnesses.caveats(self.outline(), self.0.assumes_kind_stores())
     }
 
     fn withholds_races(&self) -> bool {

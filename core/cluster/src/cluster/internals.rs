@@ -21,7 +21,7 @@ use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::Verifier;
-use super::withheld::{premises, withheld};
+use super::withheld::{kindnesses, premises, withheld};
 use crate::behaviour::{MessageReading, NodeView};
 use crate::model::Countdown;
 
@@ -199,7 +199,11 @@ impl CodeFailures for AnyCluster {
 impl ModelNotes for AnyCluster {
     fn omissions(&self, is_complete: bool) -> Vec<Caveat> {
         let mut omissions = self.steps.graphs().behaviour().omissions(is_complete);
-        omissions.extend(premises(&self.steps));
+        for caveat in premises(&self.steps).chain(kindnesses(&self.steps)) {
+            if !omissions.contains(&caveat) {
+                omissions.push(caveat);
+            }
+        }
         omissions
     }
 

@@ -21,7 +21,7 @@ use super::nodes::Pattern;
 use super::rules::Points;
 use super::steps::Steps;
 use crate::behaviour::MessageReading;
-use crate::model::{Breadth, Environment, InFlightAtCrash, NetworkKind, WithinSteps};
+use crate::model::{Breadth, Environment, InFlightAtCrash, Matters, NetworkKind, WithinSteps};
 
 /// The premise of a protocol that [assumes reliable links](crate::model::Protocol::assumes_reliable_links).
 pub const RELIABLE_LINKS: &str = "no crash loses a message";
@@ -85,6 +85,19 @@ pub(super) fn premises(steps: &Steps) -> impl Iterator<Item = Caveat> {
         (steps.words().has_session_request(), ONE_SESSION),
     ];
     premises.into_iter().filter(|(is_made, _)| *is_made).map(|(_, premise)| Caveat::new(Kind::Assumes, premise))
+}
+
+/// What the stores in the protocol's own roles leave out of this check.
+pub(super) fn kindnesses(steps: &Steps) -> impl Iterator<Item = Caveat> {
+    let behaviour = steps.graphs().behaviour();
+    let matters_here = move |matters: &Matters| match matters {
+        Matters::Always => true,
+        Matters::WithClock => steps.rules().environment().timing().is_some(),
+        Matters::WithLostConnections => {
+            (0..behaviour.outline().members.len()).any(|it| steps.rules().may_close([it; 2]))
+        }
+    };
+    behaviour.kindnesses().into_iter().filter(move |(matters, _)| matters_here(matters)).map(|(_, caveat)| caveat)
 }
 
 fn noticing_late_effects(steps: &Steps) -> PropertySet {

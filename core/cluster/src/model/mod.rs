@@ -79,7 +79,7 @@ pub use quorate_system::system::environment::{
 pub use reduction::Reductions;
 pub use roster::{Member, Roster};
 pub use rules::Fields;
-pub use stores::{StoreConnection, StoreRoles};
+pub use stores::{Kindness, Matters, StoreConnection, StoreRoles};
 pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};

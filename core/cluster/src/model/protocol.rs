@@ -98,6 +98,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         false
     }
 
+    /// Whether the protocol assumes that the stores in its own roles lack the misbehaviours that only ready-made ones have,
+    /// such as the stale reads of ZooKeeper. A result names these assumptions. Otherwise they leave it undecided.
+    fn assumes_kind_stores(&self) -> bool {
+        false
+    }
+
     /// The roles that are ready-made stores. `protocol!` implements this and the next method.
     fn store_roles(&self) -> Option<&dyn StoreRoles<Self::Actor>> {
         None

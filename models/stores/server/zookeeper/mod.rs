@@ -270,6 +270,11 @@ impl Store for ZooKeeper {
     type Reply = Reply;
 
     fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        let is_read = matches!(request, Request::Exists(..) | Request::Get(..) | Request::Children(..));
+        if is_read && self.sessions.keys().any(|other| *other != session) {
+            crate::kindness::FRESH_READS.note();
+        }
+
         let mut effects = Effects::default();
         self.stop_timer(session, &mut effects);
         let reply = match *self.sessions.entry(session).or_insert(true) {

@@ -3,9 +3,12 @@
 //! `role redis: stores::Redis` gives each other node a pool of connections to that server. The store knows its sessions, so
 //! it says itself what a request becomes when its connection closes. A model in Python states the same in its description.
 
+mod kindness;
+
 use quorate_system::system::{Caveat, Mark};
 use stateright::actor::{Actor, Envelope, Id};
 
+pub use self::kindness::{Kindness, Matters};
 use super::Cause;
 
 /// The connection between a store and one client.
