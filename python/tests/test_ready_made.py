@@ -30,6 +30,25 @@ class ReadyMade(Case):
         self.quorate(f"check {model} -p case=busy", 2, "use another connection with `call_on`")
         self.quorate(f"check {model} -p case=wrong-store", 2, "which is a `stores::Redis`")
 
+    def test_a_client_that_gives_up_follows_its_crate(self):
+        model = self.copy("tests/laws/giving_up.rs")
+        any_delay = """--timing '{mode="timed",tick_ms=500}'"""
+        for options, code, text in (
+            (f"one {TIMED} --property no-timeout", 0, ""),
+            (f"one {any_delay} --property no-timeout", 1, "times out"),
+            ("two --pauses 1 --property one-timeout", 1, "times out"),
+            ("again --pauses 2 --property one-timeout", 1, "times out"),
+            ("long-pop", 2, "timeout_ms(None)"),
+            (f"behind {TIMED} --property no-write", 1, "SET k 1"),
+            (f"closed-pop {TIMED} --property right", 0, ""),
+            (f"lock {TIMED} --property no-timeout", 1, "times out"),
+            ("transaction --crashes 1,db --property no-write", 0, ""),
+            ("tree --loss 1 --property right", 0, "restores its watches"),
+            ("bad-path", 2, "rejects the path"),
+        ):
+            with self.subTest(options):
+                self.quorate(f"check {model} -p case={options}", code, text)
+
     def test_a_role_around_a_plain_store_does_not_pass_without_the_runs_that_it_lacks(self):
         model = self.copy("tests/laws/by_hand.rs")
         for store, options in (("ZooKeeper", ""), ("Etcd", TIMED), ("Queue", ""), ("Sql", "--loss 1"), ("Bucket", "")):

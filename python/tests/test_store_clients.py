@@ -59,6 +59,13 @@ class Clients(StoreCase):
         self.script("stores.Redis.one(retries=0)", body)
         self.quorate("check model.py --pauses 1", 1, "ReadTimeout")
 
+    def test_one_pause_lets_all_open_calls_time_out(self):
+        calls = 'store.incr("a"), store.incr("b")'
+        body = f"results = await gather({calls}, return_exceptions=True)\nassert 1 in results"
+        self.script("stores.Redis.one(retries=0)", body)
+        self.quorate("check model.py", 0)
+        self.quorate("check model.py --pauses 1", 1, "AssertionError")
+
     def test_redis_py_repeats_a_command_on_a_slow_network(self):
         for delay, code in ((2, 0), (3, 1)):
             self.script("stores.Redis.one(retries=1)", 'await store.set("k", 1)', f"timing(delay={delay}, tick=1)")

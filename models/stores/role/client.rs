@@ -41,8 +41,12 @@ struct Line {
     /// `None` once the handler has closed it.
     connection: Option<u8>,
     pending: Option<Pending>,
-    /// A call that waits until an abandoned one has ended, or until ZooKeeper has opened the session.
+    /// The abandoned calls behind that one, oldest first. The real library has written them to the connection already.
+    abandoned: VecDeque<Command>,
+    /// A call that waits until those have ended, or until ZooKeeper has opened the session.
     next: Option<Command>,
+    /// Whether its call was open when another one timed out. The same pause then lets it time out too.
+    is_overdue: bool,
     has_session: bool,
     /// Whether the library asks for one event after another.
     is_stream: bool,
@@ -56,11 +60,38 @@ struct Pending {
     is_awaited: bool,
     /// Whether the store answers it only when it has something, so that it has no timeout.
     is_blocking: bool,
+    /// Whether the store holds it back until it has something, or until the line is closed.
+    waits_at_store: bool,
     /// Its command, if the library may repeat that.
     kept: Option<Command>,
     repeat_count: u8,
     /// Whether it is not in flight, because the library pauses before it repeats it.
     is_pausing: bool,
+}
+
+impl Line {
+    /// The call whose result the handler awaits, even if it is not sent yet.
+    fn awaited(&self) -> Option<Pending> {
+        match &self.next {
+            Some(command) => Some(Pending {
+                is_awaited: true,
+                kept: (!self.has_session).then(|| command.clone()),
+                ..Pending::default()
+            }),
+            None => self.pending.clone().filter(|pending| pending.is_awaited),
+        }
+    }
+
+    /// The request in flight may still take effect.
+    fn forget_caller(&mut self) {
+        let in_flight = self.pending.take().filter(|pending| !pending.is_pausing);
+        self.pending = in_flight.map(|it| Pending { waits_at_store: it.waits_at_store, ..Pending::default() });
+    }
+
+    fn stop_waiting(&mut self) {
+        self.abandoned.extend(self.next.take());
+        self.forget_caller();
+    }
 }
 
 /// A result for the handler.
@@ -78,12 +109,26 @@ pub(super) struct Turn<'a> {
     pub(super) deliveries: VecDeque<Delivery>,
     /// The timers that are set, each with its time.
     timers: BTreeMap<Own, Time>,
-    /// The lines on which this step has sent a call. Their timers start again.
+    /// The lines on which this step has begun or repeated a call. Their timers start again.
     sent: BTreeSet<(Id, u8)>,
 }
 
 fn mistake(reason: String) -> ! {
     Refusal::new(reason).by_mistake().raise()
+}
+
+/// A client that gives up on a blocking pop loses the element that the pop takes later.
+fn require_patience(command: &Command, link: &Link) {
+    let (Some(seconds), Some(timeout_ms)) = (command.pop_timeout(), link.description.client.timeout_ms) else { return };
+    let round_trip_ms = 2 * i64::from(link.setting.delay_ms.unwrap_or(0));
+    let is_short = |it: i64| it > 0 && it.saturating_mul(1000).saturating_add(round_trip_ms) < timeout_ms.into();
+
+    if !seconds.number().is_some_and(is_short) {
+        mistake(format!(
+            "`{command}` may wait longer than the {timeout_ms} ms after which its client gives up; state the timeout of your \
+             client, as in `stores::Redis.timeout_ms(None)`"
+        ));
+    }
 }
 
 impl<'a> Turn<'a> {
@@ -106,10 +151,18 @@ impl<'a> Turn<'a> {
         let mut lines = self.library.lines.range((store, 0)..=(store, u8::MAX));
         let open = lines.find(|(_, line)| line.connection == Some(connection)).map(|(key, _)| key.1);
 
+        let mut has_missed_loss = false;
         if !matches!(intent, Intent::Call(_)) {
-            self.deliveries.retain(|it| (it.store, it.connection) != (store, connection) || it.is_event());
+            let is_its_result = |it: &Delivery| (it.store, it.connection) == (store, connection) && !it.is_event();
+            has_missed_loss = self.deliveries.iter().any(|it| is_its_result(it) && it.result == Err(Failure::Lost));
+            self.deliveries.retain(|it| !is_its_result(it));
         }
         match (intent, open) {
+            // The next statement must fail, or it would run outside the transaction that it was meant for.
+            (Intent::Abandon, None) if has_missed_loss && link.description.kind == Kind::Sql => {
+                let number = self.open_line(store, connection);
+                self.line(store, number).has_session = true;
+            }
             (Intent::Call(command), _) if command.kind() != link.description.kind => mistake(format!(
                 "`{command}` is no request for {store:?}, which is a `stores::{:?}`",
                 link.description.kind
@@ -149,7 +202,7 @@ impl<'a> Turn<'a> {
         self.timers.remove(&Own::Client(store, number, alarm));
         let link = self.link(store);
         let line = self.line(store, number);
-        let (Some(connection), Some(pending)) = (line.connection, line.pending.clone()) else { return };
+        let (Some(connection), Some(pending)) = (line.connection, line.awaited()) else { return };
 
         match (alarm, pending.kept) {
             (Alarm::Repeat, Some(command)) => {
@@ -161,7 +214,7 @@ impl<'a> Turn<'a> {
                 self.deliveries.push_back(Delivery { store, connection, result: Err(Failure::Lost) });
             }
             (Alarm::TimeOut | Alarm::TimeOutEarly, kept) => {
-                self.library.timeout_count += u8::from(link.timeouts != Timeouts::Always);
+                self.count_timeout(store, number);
                 let Some(command) = kept.filter(|_| pending.repeat_count < link.description.client.retries) else {
                     self.abandon(store, number);
                     return self.deliveries.push_back(Delivery { store, connection, result: Err(Failure::TimedOut) });
@@ -173,8 +226,24 @@ impl<'a> Turn<'a> {
         }
     }
 
+    /// One pause explains the timeouts of all calls that are open during it.
+    fn count_timeout(&mut self, store: Id, number: u8) {
+        if self.link(store).timeouts == Timeouts::Always || self.line(store, number).is_overdue {
+            return;
+        }
+
+        self.library.timeout_count += 1;
+        for other in self.numbers(store) {
+            self.line(store, other).is_overdue = true;
+        }
+    }
+
     /// Sets and cancels the timers, and returns the remaining effects.
     pub(super) fn finish(mut self) -> Vec<Effect> {
+        for (key, line) in &mut self.library.lines {
+            line.is_overdue &= line.awaited().is_some() && !self.sent.contains(key);
+        }
+
         let wanted = self.wanted_timers();
         for timer in self.timers.keys().filter(|timer| !wanted.contains_key(timer)) {
             self.effects.push(Effect::Timer(timer.clone(), None));
@@ -215,7 +284,10 @@ impl<'a> Turn<'a> {
             let advice = "wait for that, `abandon` it, or use another connection with `call_on`";
             mistake(format!("the connection for `{command}` still waits for a result of {store:?}; {advice}"));
         }
+        require_patience(&command, self.link(store));
+
         self.line(store, number).next = Some(command);
+        self.sent.insert((store, number));
         self.continue_line(store, number);
     }
 
@@ -226,7 +298,12 @@ impl<'a> Turn<'a> {
             return;
         }
 
-        if let Some(command) = line.next.clone() {
+        if let Some(command) = line.abandoned.front().cloned() {
+            let Some(command) = self.in_session(store, command) else { return };
+            self.line(store, number).abandoned.pop_front();
+            self.send(store, number, command, 0);
+            self.line(store, number).forget_caller();
+        } else if let Some(command) = line.next.clone() {
             let Some(command) = self.in_session(store, command) else { return };
             self.line(store, number).next = None;
             self.send(store, number, command, 0);
@@ -235,7 +312,8 @@ impl<'a> Turn<'a> {
         } else if line.connection.is_none() {
             self.end(store, number);
         } else if line.is_stream {
-            line.pending = Some(Pending { is_awaited: true, is_blocking: true, ..Pending::default() });
+            line.pending =
+                Some(Pending { is_awaited: true, is_blocking: true, waits_at_store: true, ..Pending::default() });
             let call = Call { command: None, session: Some(number), opens: Opens::Never };
             self.effects.push(Effect::Send(store, Content::Call(number, call)));
         }
@@ -252,9 +330,11 @@ impl<'a> Turn<'a> {
         let is_repeatable = is_first && may_fail && link.description.client.retries > 0;
 
         (line.has_session, line.is_stream) = (opens.is_some(), command.is_stream());
+        let is_blocking = matches!(command, Command::Queue(queue::Request::Receive(_)));
         line.pending = Some(Pending {
             is_awaited: true,
-            is_blocking: matches!(command, Command::Queue(queue::Request::Receive(_))),
+            is_blocking,
+            waits_at_store: is_blocking || command.pop_timeout().is_some(),
             kept: is_repeatable.then(|| command.clone()),
             repeat_count,
             is_pausing: false,
@@ -263,7 +343,9 @@ impl<'a> Turn<'a> {
         let call =
             Call { command: Some(command), session: opens.map(|_| number), opens: opens.unwrap_or(Opens::IfNeeded) };
         self.effects.push(Effect::Send(store, Content::Call(number, call)));
-        self.sent.insert((store, number));
+        if repeat_count > 0 {
+            self.sent.insert((store, number));
+        }
     }
 
     fn answer(&mut self, store: Id, number: u8, reply: Option<Reply>, is_open: bool) {
@@ -271,7 +353,8 @@ impl<'a> Turn<'a> {
         let line = self.line(store, number);
         line.pending = None;
         // A call that follows an abandoned one must fail if it was meant for a session that is lost.
-        line.has_session = is_open || reply.is_none() && line.next.is_some();
+        line.has_session =
+            is_open || reply.is_none() && !is_awaited && (line.connection.is_some() || !line.abandoned.is_empty());
 
         if let Some(connection) = line.connection.filter(|_| is_awaited) {
             self.deliveries.push_back(Delivery { store, connection, result: reply.ok_or(Failure::Lost) });
@@ -291,7 +374,9 @@ impl<'a> Turn<'a> {
             line.is_ending = false;
             line.has_session &= line.connection.is_some();
 
-            match (line.pending.take().filter(|pending| pending.is_awaited), line.connection) {
+            let awaited = line.awaited();
+            (line.pending, line.next, line.abandoned) = Default::default();
+            match (awaited, line.connection) {
                 (Some(pending @ Pending { is_pausing: true, .. }), _) => line.pending = Some(pending),
                 (Some(Pending { kept: Some(command), repeat_count, .. }), _) if repeat_count < link.repeats_max => {
                     self.repeat(store, number, command, repeat_count + 1);
@@ -309,9 +394,12 @@ impl<'a> Turn<'a> {
 
     /// Fails the open calls although their answers are still to come. Returns whether there was one.
     pub(super) fn fail_calls(&mut self, store: Id) -> bool {
-        let awaited = Vec::from_iter(self.numbers(store).into_iter().filter(|number| self.is_awaited(store, *number)));
+        let mut awaited = self.numbers(store);
+        awaited.retain(|number| self.line(store, *number).awaited().is_some());
         for &number in &awaited {
-            let connection = self.line(store, number).connection.unwrap_or_default();
+            let line = self.line(store, number);
+            let connection = line.connection.unwrap_or_default();
+            (line.next, line.abandoned) = Default::default();
             self.close(store, number);
             self.deliveries.push_back(Delivery { store, connection, result: Err(Failure::Lost) });
         }
@@ -323,7 +411,7 @@ impl<'a> Turn<'a> {
         let link = self.link(store);
         if link.setting.is_timed && link.description.client.pause_ms(repeat_count - 1, &link.setting) > 0 {
             let pending =
-                Pending { is_awaited: true, kept: Some(command), repeat_count, is_pausing: true, is_blocking: false };
+                Pending { is_awaited: true, kept: Some(command), repeat_count, is_pausing: true, ..Pending::default() };
             self.line(store, number).pending = Some(pending);
         } else {
             self.send(store, number, command, repeat_count);
@@ -333,7 +421,7 @@ impl<'a> Turn<'a> {
     fn abandon(&mut self, store: Id, number: u8) {
         let keeps_session = self.link(store).description.client.abandoning != Abandoning::Closes;
         if keeps_session && !self.line(store, number).is_stream {
-            self.stop_waiting(store, number);
+            self.line(store, number).stop_waiting();
             self.continue_line(store, number);
         } else {
             self.close(store, number);
@@ -343,20 +431,15 @@ impl<'a> Turn<'a> {
     fn close(&mut self, store: Id, number: u8) {
         let line = self.line(store, number);
         line.connection = None;
-        let waits_at_store = line.pending.as_ref().is_some_and(|it| it.is_blocking || line.has_session);
+        line.stop_waiting();
 
-        self.stop_waiting(store, number);
-        if waits_at_store {
+        // A session ends only after the calls that are on its connection.
+        let is_last_of_session = line.has_session && line.abandoned.is_empty();
+        if line.pending.as_ref().is_some_and(|it| it.waits_at_store || is_last_of_session) {
+            line.abandoned.clear();
             self.end(store, number);
         }
         self.continue_line(store, number);
-    }
-
-    /// The request of the open call may still take effect.
-    fn stop_waiting(&mut self, store: Id, number: u8) {
-        let line = self.line(store, number);
-        line.next = None;
-        line.pending = line.pending.take().filter(|pending| !pending.is_pausing).map(|_| Pending::default());
     }
 
     fn end(&mut self, store: Id, number: u8) {
@@ -368,7 +451,7 @@ impl<'a> Turn<'a> {
     fn wanted_timers(&self) -> BTreeMap<Own, Time> {
         let mut timers = BTreeMap::new();
         for (&(store, number), line) in &self.library.lines {
-            let Some(pending) = line.pending.as_ref().filter(|pending| pending.is_awaited) else { continue };
+            let Some(pending) = line.awaited() else { continue };
             let Link { description, setting, timeouts, has_partitions, .. } = self.link(store);
             let mut set = |alarm, earliest_ms: u32, latest_ms: u32| {
                 timers.insert(Own::Client(store, number, alarm), Some(earliest_ms.into()..=latest_ms.into()));
@@ -378,7 +461,8 @@ impl<'a> Turn<'a> {
             if pending.repeat_count > 0 && *has_partitions {
                 set(Alarm::GiveUp, 0, 0);
             }
-            let may_time_out = !matches!(*timeouts, Timeouts::InPauses(most) if self.library.timeout_count >= most);
+            let may_time_out =
+                line.is_overdue || !matches!(*timeouts, Timeouts::InPauses(most) if self.library.timeout_count >= most);
             match description.client.timeout_ms.filter(|_| may_time_out && !pending.is_blocking) {
                 _ if pending.is_pausing => {
                     set(Alarm::Repeat, 0, description.client.pause_ms(pending.repeat_count - 1, setting));

@@ -173,7 +173,13 @@ impl Turn<'_> {
                 let is_news = state == State::Connected && !has_failed;
                 (Session { number, state: State::Suspended }, is_news.then_some(Err(Failure::Lost)))
             }
-            (Event::Resumed, _) => (Session { number, state: State::Connected }, reply(zookeeper::Reply::Resumed)),
+            (Event::Resumed, _) => {
+                self.links.report(
+                    self.link(store),
+                    &Note::NotExplored("a client that restores its watches when it reconnects"),
+                );
+                (Session { number, state: State::Connected }, reply(zookeeper::Reply::Resumed))
+            }
             (Event::Expired | Event::Rejected, _) => {
                 (Session { number: number.wrapping_add(1), state: State::Connected }, reply(zookeeper::Reply::Expired))
             }

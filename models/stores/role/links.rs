@@ -104,7 +104,11 @@ impl Links {
             Link {
                 setting,
                 repeats_max: resets.map(count).fold(0, u8::saturating_add).min(description.client.retries),
-                timeouts: description.client.timeouts(setting.pauses.nodes.contains(id), &setting),
+                timeouts: match description.kind {
+                    // A statement can wait for a lock.
+                    Kind::Sql if description.client.timeout_ms.is_some() => Timeouts::Always,
+                    _ => description.client.timeouts(setting.pauses.nodes.contains(id), &setting),
+                },
                 has_partitions: partitions.total.allows_any(),
                 has_connections: has_faults
                     || environment.network != NetworkKind::Unordered

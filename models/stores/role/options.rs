@@ -14,7 +14,7 @@ use super::server::{Input, NamedScript, Node, Output, ReadyMade, Script};
 use super::wire::Command;
 use crate::reports::{Snapshot, rows};
 use crate::server::etcd::Operation;
-use crate::server::zookeeper::{CreateMode, Request as ZooKeeperRequest};
+use crate::server::zookeeper::{CreateMode, Request as ZooKeeperRequest, has_valid_path};
 use crate::server::{self, Effects, Store, Word};
 use crate::service::clients::{AWS_SDK_S3, AWS_SDK_SQS, ETCD_CLIENT, REDIS_RS, TOKIO_POSTGRES, ZOOKEEPER_CLIENT};
 use crate::service::redis::Durability;
@@ -256,11 +256,19 @@ impl Etcd {
 impl ZooKeeper {
     /// Adds a node to the first contents, and those of its parents that are missing.
     pub fn with(mut self, path: &str, data: impl Into<Word>) -> Self {
-        let parents = path.match_indices('/').skip(1).map(|(end, _)| (&path[..end], Word::from("")));
-        for (path, data) in parents.chain([(path, data.into())]) {
-            let create = ZooKeeperRequest::Create(path.to_owned(), data.clone(), CreateMode::default());
-            _ = self.0.service.tree.execute(None, &create, &mut Effects::default());
+        let create = |path: &str| ZooKeeperRequest::Create(path.to_owned(), Word::from(""), CreateMode::default());
+        if !has_valid_path(&create(path)) {
+            // Only a step can refuse a model, so the store's start does.
+            self.0.first.push(Command::ZooKeeper(0, create(path)));
+            return self;
         }
+
+        let tree = &mut self.0.service.tree;
+        for end in path.match_indices('/').skip(1).map(|(end, _)| end).chain([path.len()]) {
+            // The node may exist already.
+            _ = tree.execute(None, &create(&path[..end]), &mut Effects::default());
+        }
+        tree.nodes.entry(path.to_owned()).and_modify(|node| node.0 = data.into());
         self
     }
 

@@ -104,6 +104,13 @@ impl Command {
         }
     }
 
+    /// The timeout of a blocking pop of Redis, in seconds.
+    pub(super) fn pop_timeout(&self) -> Option<&Word> {
+        let Self::Redis(request @ redis::Request::Command(words)) = self else { return None };
+        let is_pop = matches!(service::redis::name_of(request)?.as_str(), "BLPOP" | "BRPOP" | "BLMOVE");
+        words.last().filter(|_| is_pop)
+    }
+
     /// How it opens a session on a connection that has none. `None` if it leaves nothing there.
     pub(super) fn opens(&self) -> Option<Opens> {
         match self {

@@ -76,7 +76,7 @@ impl Client {
     pub(crate) fn timeouts(&self, is_store_paused: bool, setting: &Setting) -> Timeouts {
         let Some(timeout_ms) = self.timeout_ms else { return Timeouts::InPauses(0) };
         let round_trip_ms = setting.delay_ms.map_or(0, |delay_ms| delay_ms.saturating_mul(2));
-        if round_trip_ms >= timeout_ms {
+        if round_trip_ms >= timeout_ms || setting.is_timed && setting.delay_ms.is_none() {
             return Timeouts::Always;
         }
 

@@ -36,13 +36,17 @@ if TYPE_CHECKING:
     Calls = Any
     Key = tuple[Any, ...]
     Json = dict[str, Any]
-    Retry = tuple[Key, Opaque, int, bool]
-    """A call, its request, how often its connection was lost, and whether the client pauses before it repeats it."""
+    Phase = bool | str
+    Retry = tuple[Key, Opaque, int, Phase]
+    """A call, its request, how often it was repeated, and its phase."""
     Timer = tuple[str, Key, tuple[int, int]]
     """A name, a call, and the bounds of its time. With 0 for both it may fire at any moment."""
 
 GIVE_UP, REPEAT, TIME_OUT = "give up", "repeat call", "time out"
 """The timers at which a client ends a repeated call, its pause, or one attempt. No handler has such a name."""
+
+IN_FLIGHT, PAUSING, OVERDUE = False, True, "overdue"
+"""The phases of a call. It is overdue if another one has timed out meanwhile: the same pause lets it time out too."""
 
 
 @known
@@ -89,13 +93,13 @@ def may_repeat(peer: Any, request: Json) -> bool:
     return bool(settings.resets() and _repeats_max(peer)) and is_first or _can_time_out(peer, request)
 
 
-def keep(asking: Asking, key: Key, request: Json, count: int = 0, pauses: bool = False) -> None:
+def keep(asking: Asking, key: Key, request: Json, count: int = 0, phase: Phase = IN_FLIGHT) -> None:
     """Lets a future keep its request, if the client may repeat that."""
     if count:
         key[0]._role._on_repeat()
     if may_repeat(key[0], request):
         asking.retries = asking.retries or Set()
-        asking.retries.add((key, Opaque(request), count, pauses))
+        asking.retries.add((key, Opaque(request), count, phase))
 
 
 def take(asking: Asking, key: Key) -> Retry | None:
@@ -113,14 +117,14 @@ def repeat(calls: Calls, key: Key) -> bool:
     if asking is None or not (kept := take(asking, key)):
         return False
 
-    _, request, count, pauses = kept
-    if pauses:
-        keep(asking, key, request.json, count, pauses)
+    _, request, count, phase = kept
+    if phase is PAUSING:
+        keep(asking, key, request.json, count, phase)
     elif count >= _repeats_max(key[0]):
         return False
     else:
         pauses = settings.is_timed() and _pause_ms(key[0], count) > 0
-        keep(asking, key, request.json, count + 1, pauses)
+        keep(asking, key, request.json, count + 1, PAUSING if pauses else IN_FLIGHT)
         if not pauses:
             calls.send(key, asking, request.json)
     return True
@@ -131,21 +135,32 @@ def on_timer(calls: Calls, name: str, key: Key) -> None:
     if asking is None or not (kept := take(asking, key)):
         return
 
-    _, request, count, pauses = kept
+    _, request, count, phase = kept
     if name == GIVE_UP:
-        calls.give_up(key, is_in_flight=not pauses)
+        calls.give_up(key, is_in_flight=phase is not PAUSING)
     elif name == TIME_OUT:
+        if phase != OVERDUE and key[0]._role._client().timeouts_max is not None:
+            _count_timeout(calls, key[0])
         _time_out(calls, key, asking, request.json, count)
     else:
         keep(asking, key, request.json, count)
         calls.send(key, asking, request.json)
 
 
+def _count_timeout(calls: Calls, store: Any) -> None:
+    """One pause explains the timeouts of all calls that are open during it."""
+    current_loop().timeouts += 1
+    for asking in calls.open.values():
+        for key, request, count, phase in _kept(asking):
+            if key[0] is store and phase is IN_FLIGHT:
+                take(asking, key)
+                keep(asking, key, request.json, count, OVERDUE)
+
+
 def _time_out(calls: Calls, key: Key, asking: Asking, request: Json, count: int) -> None:
     """The attempt keeps its tag until its answer has come, so the next one gets another."""
     store, tag, *identity = key
     client = store._role._client()
-    current_loop().timeouts += client.timeouts_max is not None
     if count >= client.retries:
         calls.give_up(key, is_in_flight=True, error=ReadTimeout(f"{store} does not answer"))
         return
@@ -163,10 +178,11 @@ def timers(calls: Calls) -> set[Timer]:
     """The timers that must be set."""
     found: set[Timer] = set()
     for asking in calls.open.values():
-        for key, request, count, pauses in _kept(asking):
+        for key, request, count, phase in _kept(asking):
             client = key[0]._role._client()
-            has_budget = client.timeouts_max is None or current_loop().timeouts < client.timeouts_max
-            if pauses:
+            most = client.timeouts_max
+            has_budget = most is None or phase == OVERDUE or current_loop().timeouts < most
+            if phase is PAUSING:
                 found.add((REPEAT, key, (0, _pause_ms(key[0], count - 1))))
             elif has_budget and key not in calls.excess and _can_time_out(key[0], request.json):
                 found.add((TIME_OUT, key, _in_ticks(client.timeout_ms) if settings.is_timed() else (0, 0)))

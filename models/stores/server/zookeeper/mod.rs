@@ -72,16 +72,19 @@ fn split(path: &str) -> (&str, &str) {
     (if parent.is_empty() { "/" } else { parent }, name)
 }
 
-fn check_path(request: &Request) {
-    let Some(path) = request.path() else { return };
+pub(crate) fn has_valid_path(request: &Request) -> bool {
+    let Some(path) = request.path() else { return true };
     let is_sequential = matches!(request, Request::Create(.., mode) if mode.is_sequential);
     let whole = format!("{path}{}", if is_sequential { "0" } else { "" });
-    let is_valid = match whole.strip_prefix('/') {
+    match whole.strip_prefix('/') {
         Some("") => !matches!(request, Request::Delete(..)),
         Some(names) => names.split('/').all(|name| !["", ".", ".."].contains(&name)),
         None => false,
-    };
-    if !is_valid {
+    }
+}
+
+fn check_path(request: &Request) {
+    if let Some(path) = request.path().filter(|_| !has_valid_path(request)) {
         Refusal::new(format!("ZooKeeper rejects the path {path:?} here; expected one like \"/locks/a\"")).raise();
     }
 }
