@@ -11,7 +11,7 @@ from ._history import kinds
 from ._nodes import RETURN, SAVE_ENDS, labels, parameters
 from ._tasks.calls import HANG_UP
 from ._tasks.names import MAIN, shown
-from ._tasks.retries import GIVE_UP, REPEAT, TIME_OUT
+from ._tasks.retries import GIVE_UP, REPEAT, TIME_OUT, TIME_OUT_FINALLY
 from ._tasks.task import key_of
 from ._values import decode, decode_error
 
@@ -57,7 +57,7 @@ def label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
     if tag == HANG_UP or tag == RETURN and fields.get("call") == HANG_UP:
         return {"label": "stops waiting" if tag == HANG_UP else "done"}
-    if tag == TIME_OUT:
+    if tag in (TIME_OUT, TIME_OUT_FINALLY):
         return {"label": f"its call to {decode(fields['~call'])[0]} times out"}
     if tag in (GIVE_UP, REPEAT):
         return {"label": f"{'gives up' if tag == GIVE_UP else 'repeats'} its call to {decode(fields['~call'])[0]}"}

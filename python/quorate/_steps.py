@@ -17,7 +17,7 @@ from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
-from ._tasks.retries import GIVE_UP, REPEAT, TIME_OUT, on_timer, timers, update_timers
+from ._tasks.retries import TIMERS, on_timer, timers, update_timers
 from ._tasks.sessions import rename_apart
 from ._tasks.task import key_of
 from ._tasks.unawaited import loop_after_unawaited
@@ -170,7 +170,7 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         loop.on_answer(node.sender, fields)
     elif tag == HANG_UP:
         on_hang_up(node, fields)
-    elif tag in (GIVE_UP, REPEAT, TIME_OUT):
+    elif tag in TIMERS:
         loop.touch()
         on_timer(loop.calls, tag, decode(fields["~call"]))
     elif tag == RETURN and "end" in fields:

@@ -132,9 +132,9 @@ class NothingTested(Specs):
 
 
 class ChosenOmissions(StoreCase, Specs):
-    def children(self, use):
+    def children(self, use, names="abdefg"):
         body = f'names = await store.get_children("/")\nassert {use}'
-        self.script('stores.ZooKeeper.one(nodes={f"/{it}": 1 for it in "abdefg"})', body)
+        self.script(f'stores.ZooKeeper.one(nodes={{"/" + it: 1 for it in "{names}"}})', body)
 
     def test_a_proof_with_one_of_several_orders_must_be_accepted(self):
         self.children('names[0] != "c"')
@@ -148,7 +148,7 @@ class ChosenOmissions(StoreCase, Specs):
         self.assertEqual((caveat["word"], caveat["omission"], caveat["unaccepted"]), ("fixed-order", "chosen", True))
 
     def test_code_that_ignores_the_order_passes(self):
-        self.children('sorted(it for it in names)[0] == min(names) and "a" in names and len(names) == 5')
+        self.children('sorted(it for it in names)[0] == min(names) and "a" in names and len(names) == 5', "abdef")
         self.assertNotIn("get_children", self.quorate("check model.py", 0))
 
     def test_a_counterexample_needs_no_acceptance(self):

@@ -67,7 +67,7 @@ class Locks(SqlCase):
                 async def run(self):
                     with suppress(stores.OperationalError):
                         await db.update("t", 1, owner=self.me)
-                        async with await db.connect() as conn, conn.transaction("serializable") as tx:
+                        async with await db.connect(autocommit=True) as conn, conn.transaction("serializable") as tx:
                             await tx.select("t", for_update=True)
                             await tx.insert("u", self.me)
             db, clients = stores.Sql.one(rows={("t", id): {} for id in (1, 2)}), Client.many(2, symmetric=True)
@@ -299,7 +299,7 @@ class Errors(SqlCase):
 class SessionLocks(SqlCase):
     def test_a_lock_lasts_until_its_last_unlock_or_the_end_of_its_connection(self):
         self.clients("""
-            async with await db.connect() as conn:
+            async with await db.connect(autocommit=True) as conn:
                 await conn.advisory_lock(1)
                 with suppress(stores.IntegrityError):
                     async with conn.transaction() as tx:
@@ -311,9 +311,9 @@ class SessionLocks(SqlCase):
 
     def test_two_connections_of_one_task_exclude_each_other(self):
         self.clients("""
-            first = await db.connect()
+            first = await db.connect(autocommit=True)
             await first.advisory_lock(1)
-            second = await db.connect()
+            second = await db.connect(autocommit=True)
             return await second.try_advisory_lock(1), await first.advisory_unlock(1)""")
         self.assertEqual(self.outcomes(), {((False, True),)})
 
@@ -331,7 +331,7 @@ class SessionLocks(SqlCase):
         for connection, faults, is_lost in [
             ("db", "", False),
             ("db", "--partitions 1", True),
-            ("await db.connect()", "--partitions 1", False),
+            ("await db.connect(autocommit=True)", "--partitions 1", False),
         ]:
             self.clients(*[add.replace("CONNECTION", connection)] * 2)
             self.assertEqual((1, 1) in self.outcomes(faults), is_lost, connection)
@@ -340,6 +340,7 @@ class SessionLocks(SqlCase):
         waits = """
             with suppress(TimeoutError):
                 await wait_for(take(), 1)"""
-        head = "async def take():\n    async with await db.connect() as conn:\n        await conn.advisory_lock(1)"
+        head = "async def take():\n    async with await db.connect(autocommit=True) as conn:\n"
+        head += "        await conn.advisory_lock(1)"
         self.clients(waits, "await db.advisory_lock(1)\nawait db.advisory_unlock(1)", head=head)
         self.assertEqual(self.outcomes(), {(None, None)})

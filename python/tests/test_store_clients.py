@@ -49,7 +49,7 @@ class Sources(StoreCase):
 
 class Clients(StoreCase):
     def test_redis_py_repeats_a_command_to_a_paused_server(self):
-        for options, code in (("", 1), ("socket_timeout=None", 0)):
+        for options, code in (("retries=10", 1), ("socket_timeout=None", 0)):
             self.script(f"stores.Redis.one({options})", 'assert await store.incr("n") == 1')
             self.quorate("check model.py --pauses 1", code, *["its call to redis times out"] * code)
             self.quorate("check model.py --pauses 1,client", 0)
@@ -89,8 +89,20 @@ class Clients(StoreCase):
         self.script("stores.Sql.one()", body)
         self.quorate("check model.py", 0)
 
-    def test_the_result_names_the_constructor_of_a_client(self):
-        self.script("stores.Sql.one()", "await store.connect()")
-        self.quorate("check model.py", 0, "`autocommit=True`")
-        self.script("stores.Redis.one()", 'await store.get("k")')
-        self.quorate("check model.py --loss 1", 0, "`from_url`")
+    def test_a_connection_of_psycopg_must_state_its_autocommit(self):
+        for argument, code in (("", 3), ("autocommit=True", 0)):
+            self.script("stores.Sql.one()", f"await store.connect({argument})")
+            self.quorate("check model.py", code, *["pass `autocommit=True`"] * bool(code))
+
+    def test_both_clients_of_redis_py_are_explored_unless_the_model_states_one(self):
+        listen = 'news = await store.subscribe("news")\nawait news.confirmed()\n'
+        listen += "await fails(wait_for(anext(news), 1), TimeoutError)"
+        for body, fault in (
+            ('await store.get("k")', "--loss 1"),
+            ('await store.get("k")', "--pauses 1"),
+            (listen, "--loss 1"),
+        ):
+            for options, code in (("", 1), ("retries=10", 0)):
+                with self.subTest(body=body, fault=fault, options=options):
+                    self.script(f"stores.Redis.one({options})", body)
+                    self.quorate(f"check model.py {fault} --property handlers-behave", code)

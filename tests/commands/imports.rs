@@ -450,8 +450,9 @@ fn layers_of_a_run_import_only_lower_ones() {
 /// This also reads the text of each file, with its documentation and its unit tests.
 #[test]
 fn modules_of_the_stores_name_only_lower_ones() {
-    let layers =
-        ["plain", "deadlines", "text", "objects", "sql", "zookeeper", "etcd", "server", "redis", "reports", "python"];
+    let plain_models =
+        ["plain", "deadlines", "text", "kindness", "objects", "sql", "zookeeper", "etcd", "server", "redis"];
+    let layers = [&plain_models[..], &["reports", "service", "actor", "role", "python"]].concat();
     let height = |file: &str| layers.iter().position(|layer| file.split('/').next() == Some(layer));
     for (file, imported) in graph(files_of("models/stores")).iter().filter(|(file, _)| !file.is_empty()) {
         let own = height(file).unwrap_or_else(|| panic!("{file} is in no layer"));

@@ -19,8 +19,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use quorate::Id;
 use quorate::model::Refusal;
 
-use super::ensemble::Ensembles;
 use super::links::{Link, Links};
+use super::sessions::Ensembles;
 use super::wire::{Alarm, Call, Command, Content, Effect, Failure, Intent, Kind, Own, Reply};
 use crate::actor::{Opens, Time};
 use crate::server::queue;

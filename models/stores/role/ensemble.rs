@@ -13,11 +13,10 @@
 //! A server lists children in any order. So the library holds such an answer, and all that follows it, until a choice has
 //! put the names in one order.
 
-use std::collections::{BTreeMap, VecDeque};
-
 use quorate::Id;
 
 use super::client::{Delivery, Turn};
+use super::sessions::{Session, State};
 use super::wire::{Call, Command, Content, Effect, Failure, Own, Reply};
 use crate::actor::Opens;
 use crate::server::Note;
@@ -28,30 +27,6 @@ const OWN_LINE: u8 = u8::MAX;
 /// The most children of which every order is explored.
 const ORDERED_CHILDREN_MAX: usize = 5;
 const ORDER_KEY: &str = "children";
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
-pub(super) struct Ensembles {
-    /// Whether the node has restarted, so that a server may still have its earlier sessions.
-    pub(super) has_restarted: bool,
-    /// For each ensemble that the node has called.
-    sessions: BTreeMap<Id, Session>,
-    /// The messages that are not handled yet. The first one lists children.
-    held: VecDeque<(Id, Content)>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, quorate::Rename)]
-struct Session {
-    number: u8,
-    state: State,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, quorate::Rename)]
-enum State {
-    /// Calls wait until the server knows that the node has restarted.
-    Opening,
-    Connected,
-    Suspended,
-}
 
 impl Delivery {
     /// Whether it is no result of a call.

@@ -40,7 +40,8 @@
 //! | `options` | the types of the roles |
 //! | `glue` | what the generated code calls |
 //! | `server` | one step of a store |
-//! | `client`, `ensemble` | the client library in each other node, and its part for ZooKeeper |
+//! | `client` | the client library in each other node |
+//! | `ensemble`, `sessions` | its steps for ZooKeeper, and their state |
 //! | `links` | what both know of their check |
 //! | `wire` | their messages, timers and options |
 
@@ -50,6 +51,7 @@ mod glue;
 mod links;
 mod options;
 mod server;
+mod sessions;
 mod wire;
 
 pub use self::glue::Calls;

@@ -19,6 +19,7 @@
 mod calls;
 mod choices;
 pub mod etcd;
+mod events;
 mod labels;
 pub mod queue;
 pub mod redis;

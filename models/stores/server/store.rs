@@ -9,8 +9,8 @@ use quorate::short::Context;
 use serde::Serialize;
 
 use super::choices::{Kind, Offers, Step};
+use super::events::Event;
 use super::word::Word;
-use super::zookeeper::Event;
 use crate::etcd;
 use crate::objects::{self, Bucket, Content};
 use crate::plain::plain;

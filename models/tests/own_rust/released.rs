@@ -29,7 +29,9 @@ fn the_crate_of_new_fails_only_by_a_lost_request() {
 fn a_short_fork_from_0_10_meets_its_spec_and_replays_its_run() {
     let home = home_with_crate("0.10/fork");
 
-    home.run("cd mine && quorate check", 0, "as expected");
+    // Its database has one session for each client, so a COMMIT cannot be late.
+    home.run("cd mine && quorate check", 3, "`role database: stores::Sql;`");
+    home.run("cd mine && quorate check --allow kinder-store", 0, "as expected");
     let replayed = home.run("cd mine && quorate replay trace.json code.q1", 0, "");
     assert_eq!(replayed.matches("confirmed").count(), 2, "{replayed}");
 }
@@ -52,7 +54,7 @@ fn the_runs_and_the_checkpoint_of_stores_in_a_role_open() {
 fn a_short_fork_meets_its_spec_and_equals_its_original() {
     let home = home_with_crate("0.9/fork");
 
-    home.run("cd mine && quorate check", 0, "as expected");
+    home.run("cd mine && quorate check --allow kinder-store", 0, "as expected");
     home.run("cd mine && quorate check version-column --against library --work 1", 0, "unchanged");
 }
 

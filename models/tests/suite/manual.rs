@@ -260,6 +260,7 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../noraft/src/check.rs",
         "../../recipes/examples/chain.rs",
         "../../recipes/examples/election.rs",
+        "../../recipes/src/store.rs",
         "../../../tokio/examples/object-store/src/main.rs",
         "../../../tokio/examples/redis/src/main.rs",
         "../../../benches/tlc/in_sync.rs",

@@ -1,6 +1,7 @@
 //! The evidence of a `bool` condition: the values that it reads.
 
 use quorate_cluster::model::{Datum, Operations};
+use quorate_system::system::words::for_display;
 use quorate_system::system::{Evidence, Value};
 use serde::Serialize;
 use stateright::actor::{Envelope, Id};
@@ -19,7 +20,7 @@ pub struct Found(Vec<String>);
 
 impl Found {
     pub fn nodes<T>(&mut self, nodes: &[Seen<T>], fields: &dyn Fn(&Seen<T>) -> Fields) {
-        nodes.iter().for_each(|node| self.node(node.id(), node.is_up(), fields(node)));
+        nodes.iter().for_each(|node| self.node(node.id(), node.is_up(), for_display(|| fields(node))));
     }
 
     fn node(&mut self, id: Id, is_up: bool, fields: Fields) {
@@ -34,7 +35,7 @@ impl Found {
             if before.is_up() != after.is_up() {
                 self.0.push(format!("{:?} {}", after.id(), if after.is_up() { "restarts" } else { "crashes" }));
             }
-            self.changed_node(after.id(), fields(before), fields(after));
+            self.changed_node(after.id(), for_display(|| fields(before)), for_display(|| fields(after)));
         }
     }
 

@@ -15,11 +15,15 @@ In timed mode the client pauses before a repeat.
 
 A client also repeats a call after its own timeout, and leaves the first attempt in flight. That takes a pause of the
 store, or in timed mode a slow network. `models/stores/service/clients.rs` has the settings of each client.
+
+redis-py repeats calls only if it comes from `Redis(host=)`. Unless the model says which client it has, the second
+search also lets the first failure of a call end it, as with a client from `from_url`.
 """
 
 from __future__ import annotations
 
 from .._context import emit
+from .._declare import chosen
 from .._environment import settings
 from .._order import Set, items_of
 from .._values import Opaque, encode, known
@@ -42,8 +46,10 @@ if TYPE_CHECKING:
     Timer = tuple[str, Key, tuple[int, int]]
     """A name, a call, and the bounds of its time. With 0 for both it may fire at any moment."""
 
-GIVE_UP, REPEAT, TIME_OUT = "give up", "repeat call", "time out"
-"""The timers at which a client ends a repeated call, its pause, or one attempt. No handler has such a name."""
+TIMERS = GIVE_UP, REPEAT, TIME_OUT, TIME_OUT_FINALLY = "give up", "repeat call", "time out", "time out finally"
+"""A client ends a repeated call, its pause, one attempt, or its only attempt. No handler has such a name."""
+
+_NO_RETRIES = "a client from `from_url` repeats no call; for `Redis(host=)`, write `Redis.one(retries=10)`"
 
 IN_FLIGHT, PAUSING, OVERDUE = False, True, "overdue"
 """The phases of a call. It is overdue if another one has timed out meanwhile: the same pause lets it time out too."""
@@ -63,6 +69,11 @@ def _repeats_max(store: Any) -> int:
     return int(min(client.retries, settings.resets() + timeouts_max))
 
 
+def may_lack_retries(store: Any) -> bool:
+    """Whether this search also has a client that never repeats a call."""
+    return bool(chosen.get("all_races") and store._role._has_two_clients())
+
+
 def _in_ticks(ms: int) -> tuple[int, int]:
     """The ticks around the timeout of a client, which should not make the model's own tick shorter."""
     tick_ms = settings.tick_ms or 1
@@ -75,13 +86,15 @@ def _pause_ms(store: Any, count: int) -> int:
     return int(-(-store._role._client().pauses_ms[count] // unit_ms) * unit_ms)
 
 
-def _can_time_out(store: Any, request: Json) -> bool:
-    """Whether the client has a timeout for this request that the check can reach, and that others could notice."""
+def _timeouts(store: Any, request: Json, count: int = 0) -> list[str]:
+    """The timers of this attempt that the check can reach, and that others could notice."""
     ((name, fields),) = request.items()
     client = store._role._client()
     if client.timeouts_max == 0 or name == "ExecuteBlocking" or fields.get("session") is not None:
-        return False
-    return not (client.retries and classify(store._role, name, fields))
+        return []
+
+    is_repeated_read = client.retries and classify(store._role, name, fields)
+    return [TIME_OUT] * (not is_repeated_read) + [TIME_OUT_FINALLY] * (count == 0 and may_lack_retries(store))
 
 
 def may_repeat(peer: Any, request: Json) -> bool:
@@ -90,13 +103,13 @@ def may_repeat(peer: Any, request: Json) -> bool:
     if not peer._role._is_store:
         return False
     is_first = fields.get("session") is None or fields.get("opens") == "again"
-    return bool(settings.resets() and _repeats_max(peer)) and is_first or _can_time_out(peer, request)
+    return bool(settings.resets() and _repeats_max(peer)) and is_first or bool(_timeouts(peer, request))
 
 
 def keep(asking: Asking, key: Key, request: Json, count: int = 0, phase: Phase = IN_FLIGHT) -> None:
     """Lets a future keep its request, if the client may repeat that."""
-    if count:
-        key[0]._role._on_repeat()
+    if key[0]._role._is_store and key[0]._role._has_two_clients() and not chosen.get("all_races"):
+        emit("withholds_races")
     if may_repeat(key[0], request):
         asking.retries = asking.retries or Set()
         asking.retries.add((key, Opaque(request), count, phase))
@@ -123,7 +136,7 @@ def repeat(calls: Calls, key: Key) -> bool:
     elif count >= _repeats_max(key[0]):
         return False
     else:
-        pauses = settings.is_timed() and _pause_ms(key[0], count) > 0
+        pauses = settings.is_timed() and _pause_ms(key[0], count) > 0 or count == 0 and may_lack_retries(key[0])
         keep(asking, key, request.json, count + 1, PAUSING if pauses else IN_FLIGHT)
         if not pauses:
             calls.send(key, asking, request.json)
@@ -136,15 +149,28 @@ def on_timer(calls: Calls, name: str, key: Key) -> None:
         return
 
     _, request, count, phase = kept
-    if name == GIVE_UP:
+    store = key[0]
+    if name in (TIME_OUT, TIME_OUT_FINALLY) and phase != OVERDUE and store._role._client().timeouts_max is not None:
+        _count_timeout(calls, store)
+
+    if name == GIVE_UP and _is_first_pause(store, count, phase):
+        calls.give_up(
+            key, is_in_flight=False, error=store._role._lost(f"the connection to {store} is lost, and {_NO_RETRIES}")
+        )
+    elif name == GIVE_UP:
         calls.give_up(key, is_in_flight=phase is not PAUSING)
+    elif name == TIME_OUT_FINALLY:
+        calls.give_up(key, is_in_flight=True, error=ReadTimeout(f"{store} does not answer, and {_NO_RETRIES}"))
     elif name == TIME_OUT:
-        if phase != OVERDUE and key[0]._role._client().timeouts_max is not None:
-            _count_timeout(calls, key[0])
         _time_out(calls, key, asking, request.json, count)
     else:
         keep(asking, key, request.json, count)
         calls.send(key, asking, request.json)
+
+
+def _is_first_pause(store: Any, count: int, phase: Phase) -> bool:
+    """Whether a client without retries would fail here."""
+    return count == 1 and phase is PAUSING and may_lack_retries(store)
 
 
 def _count_timeout(calls: Calls, store: Any) -> None:
@@ -183,17 +209,18 @@ def timers(calls: Calls) -> set[Timer]:
             most = client.timeouts_max
             has_budget = most is None or phase == OVERDUE or current_loop().timeouts < most
             if phase is PAUSING:
-                found.add((REPEAT, key, (0, _pause_ms(key[0], count - 1))))
-            elif has_budget and key not in calls.excess and _can_time_out(key[0], request.json):
-                found.add((TIME_OUT, key, _in_ticks(client.timeout_ms) if settings.is_timed() else (0, 0)))
-            if count and settings.has_partitions():
+                found.add((REPEAT, key, (0, _pause_ms(key[0], count - 1) if settings.is_timed() else 0)))
+            elif has_budget and key not in calls.excess:
+                for name in _timeouts(key[0], request.json, count):
+                    found.add((name, key, _in_ticks(client.timeout_ms) if settings.is_timed() else (0, 0)))
+            if count and settings.has_partitions() or _is_first_pause(key[0], count, phase):
                 found.add((GIVE_UP, key, (0, 0)))
     return found
 
 
 def _event(name: str, key: Key) -> Json:
     """Without a clock, no call has to time out."""
-    is_optional = name == TIME_OUT and not settings.is_timed()
+    is_optional = name in (TIME_OUT, TIME_OUT_FINALLY) and not settings.is_timed()
     return {name: {"~call": encode(key), **({"~optional": True} if is_optional else {})}}
 
 
@@ -203,7 +230,7 @@ def update_timers(before: set[Timer], calls: Calls) -> None:
         emit("cancel_timer", _event(name, key))
     for timer in sorted(after, key=repr):
         name, key, bounds = timer
-        if timer not in before or name == TIME_OUT and key in calls.sent:
+        if timer not in before or name in (TIME_OUT, TIME_OUT_FINALLY) and key in calls.sent:
             emit("set_timer", _event(name, key), *bounds)
 
 

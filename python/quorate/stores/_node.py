@@ -353,8 +353,9 @@ class Store(Node):
         return SimpleNamespace(**_ask(cls._kind, {"action": "client", "setting": _setting(), **stated}))
 
     @classmethod
-    def _on_repeat(cls) -> None:
-        """The client repeats a call in this step."""
+    def _has_two_clients(cls) -> bool:
+        """Whether a call can fail, and the model does not say if its client is the one that repeats it."""
+        return False
 
     @classmethod
     def _classify(cls, fields: Json) -> Json:
@@ -365,7 +366,7 @@ class Store(Node):
     @classmethod
     def _has_wider_races(cls) -> bool:
         """Whether it has races that a check adds only once a request could have noticed one."""
-        return False
+        return cls._has_two_clients()
 
     @classmethod
     def _lost(cls, message: str) -> Exception:

@@ -243,8 +243,8 @@ class Redis(Store):
 
     In `data`, a dict becomes a hash, and lists and sets become those of Redis. `ttl` is in milliseconds.
 
-    A call is repeated after a lost connection or a timeout, up to `retries` times. The default is the 10 of redis-py's
-    `Redis(host=)`. A client from `from_url`, or with a pool of your own, has `retries=0`.
+    A call is repeated after a lost connection or a timeout, up to `retries` times. That is 10 for redis-py's
+    `Redis(host=)`, and 0 for a client from `from_url` or with a pool of your own. By default both are explored.
 
     `on_change` is a method of the history. It gets `client, key, old, new` for each value that a command or an expiry
     changes, also within `multi`. A missing value is None, and so is the client of an expiry. A restart reports nothing.
@@ -305,9 +305,8 @@ class Redis(Store):
         return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
 
     @classmethod
-    def _on_repeat(cls) -> None:
-        if cls._retries is None:
-            caveat("assumes", "the client of Redis is `Redis(host=)`; one from `from_url` has `retries=0`")
+    def _has_two_clients(cls) -> bool:
+        return cls._retries is None and bool(settings.resets() or cls._client().timeouts_max != 0)
 
     @classmethod
     def _fails_with_none(cls, message: dict[str, Any]) -> bool:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from .._context import refuse
 from .._nodes import Generic, local
 from .._tasks import CancelledError, send, shield
+from .._tasks.retries import may_lack_retries
 from .._tasks.sessions import Named
-from .._tasks.waits import current_loop, running
+from .._tasks.waits import choose, current_loop, running
 from ._node import form, incomplete
 
 TYPE_CHECKING = False
@@ -133,6 +134,8 @@ class Subscription(Stream[Event]):
                 return await Stream.__anext__(self)
             except ConnectionError:
                 if not self.session.store._role._client().retries:
+                    raise
+                if may_lack_retries(self.session.store) and await choose("to fail", "to subscribe again") == "to fail":
                     raise
             self._subscribe()
 

@@ -376,7 +376,7 @@ class Transaction(Statements, _OnSession):
 class Connection(Statements, _OnSession):
     """All of them fail once it is lost, and the server then releases its locks.
 
-    `async with await db.connect() as conn` closes it at the end of the block.
+    `async with await db.connect(autocommit=True) as conn` closes it at the end of the block.
     """
 
     session: Session
@@ -556,7 +556,10 @@ class Sql(Statements, Store):
         It is psycopg's with `autocommit=True`. To model one without that, put its statements into `conn.transaction()`.
         """
         if autocommit is None:
-            caveat("assumes", "`db.connect()` has `autocommit=True`, which is not the default of psycopg")
+            remedy = "pass `autocommit=True`, and put what psycopg would not commit at once into `conn.transaction()`"
+            caveat(
+                "kinder-store", f"`db.connect()` commits each statement, which psycopg does not by default; {remedy}"
+            )
         elif autocommit is not True:
             refuse("the model has only `autocommit=True`; put the statements into `async with conn.transaction()`")
         return _connect(only_remote(self, "connect"), "connection", "again")

@@ -10,10 +10,11 @@ TIMEOUT_S = 60
 
 
 class Break:
-    """What happens to the next request that has `text`. Its client's end of the connection closes at once."""
+    """What happens to the next request that has `text`. Its client's end of the connection closes, or stays silent."""
 
-    def __init__(self, text: bytes) -> None:
+    def __init__(self, text: bytes, is_silent: bool = False) -> None:
         self.text = text
+        self.is_silent = is_silent
         self.has_happened = threading.Event()
         self.is_released = threading.Event()
         self.is_answered = threading.Event()
@@ -51,6 +52,12 @@ class Relay:
         self._next = lost = Break(text)
         lost.is_released.set()
         return lost
+
+    def withhold_answer(self, text: bytes) -> Break:
+        """The server executes the next request with this text. The client's connection stays open without an answer."""
+        self._next = silent = Break(text, is_silent=True)
+        silent.is_released.set()
+        return silent
 
     def hold_request(self, text: bytes) -> Break:
         """The client's connection closes at the next request with this text. That arrives after `release`, or never."""
@@ -99,7 +106,8 @@ class Relay:
                 client.sendall(data)
         for it in broken:
             it.is_answered.set()
-        _close(client)
+        if not any(it.is_silent for it in broken):
+            _close(client)
         _close(server)
 
 

@@ -173,6 +173,28 @@ class Kazoo(Case):
         self.quorate(f"check model.py --search full --threads 1 {options}", 0)
         return seen
 
+    def test_the_model_has_the_real_order_of_children(self):
+        client = self.connect(self.address[1])
+        for name in "dcba":
+            client.create(f"/order/{name}", makepath=True)
+        names = client.get_children("/order")
+
+        self.model(f"""
+            from quorate import stores
+            class Client(Node):
+                names = None
+                async def run(self):
+                    for name in "dcba":
+                        await zk.create(f"/order/{{name}}", makepath=True)
+                    self.names = list(await zk.get_children("/order"))
+            zk, client = stores.ZooKeeper.one(), Client.one()
+            @sometimes
+            def as_the_server(): return client.names == {names}
+            @sometimes
+            def reversed_too(): return client.names == {names[::-1]}
+            """)
+        self.quorate("check model.py", 0)
+
     def end_session(self):
         """As at an expiry, the server ends the session and closes its connection."""
         self.connect(self.address[1], client_id=self.client.client_id).stop()

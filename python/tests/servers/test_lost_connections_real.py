@@ -3,6 +3,7 @@
 S3 has a stand-in with its documented conditions, so there only the client is real.
 """
 
+import asyncio
 import contextlib
 import http.server
 import sys
@@ -35,15 +36,16 @@ class Oracle(StoreCase):
         port = stack.enter_context(server)
         return stack.enter_context(Relay(port)), port
 
-    def assert_allowed(self, seen, store, body):
-        """`body` is the same client in the model, and assigns `seen`. Only a loss gives the real value."""
+    def assert_allowed(self, seen, store, body, fault="--loss"):
+        """`body` is the same client in the model, and assigns `seen`. If a fault is named, only it gives the value."""
         head = "async def error(call):\n    try:\n        await call\n    except Exception as it:\n        return it"
         tail = f"@sometimes\ndef is_seen():\n    return client.seen == {seen!r}"
         self.script(store, f"{body}\n            self.seen = seen", head, tail)
         text = (self.folder / "model.py").read_text()
         self.write("model.py", text.replace("    done = False", "    done = False\n    seen = 'nothing'"))
 
-        for faults, verdict in (("--loss 1", "reachable"), ("--loss 0", "unreachable")):
+        checks = ((f"{fault} 1", "reachable"), (f"{fault} 0", "unreachable")) if fault else (("", "reachable"),)
+        for faults, verdict in checks:
             report = self.report(f"check model.py --property is-seen {faults}", 3 * (verdict == "unreachable"))
             self.assertIn(verdict, [it["verdict"] for it in report["properties"] if it["name"] == "is-seen"])
 
@@ -61,6 +63,27 @@ class RedisPy(Oracle):
         client = self.connect()
         self.line.lose_answer(b"INCRBY")
         self.assert_allowed(client.incr("n"), "stores.Redis.one()", '\n            seen = await store.incr("n")')
+
+    def test_an_increment_is_repeated_after_a_silence(self):
+        client = self.connect()
+        self.line.withhold_answer(b"INCRBY")
+        body = '\n            seen = await store.incr("n")'
+        self.assert_allowed(client.incr("n"), "stores.Redis.one(retries=10)", body, "--pauses")
+
+    def test_a_client_from_a_url_repeats_nothing(self):
+        self.connect()
+        client = redis.from_url(f"redis://127.0.0.1:{self.line.port}")
+        self.addCleanup(client.close)
+        body = '\n            seen = type(await error(store.incr("n"))).__name__'
+
+        self.line.lose_answer(b"INCRBY")
+        self.assertRaises(redis.ConnectionError, client.incr, "n")
+        self.assert_allowed("ConnectionError", "stores.Redis.one()", body)
+
+        self.line.withhold_answer(b"INCRBY")
+        self.assertRaises(redis.TimeoutError, client.incr, "n")
+        self.assert_allowed("ReadTimeout", "stores.Redis.one()", body, "--pauses")
+        self.assertEqual(self.direct.get("n"), "2")
 
     def test_a_client_fails_to_take_its_own_lock(self):
         client = self.connect()
@@ -140,6 +163,7 @@ class Psycopg(Oracle):
         super().setUp()
         self.line, port = self.relay(daemons.postgres())
         self.direct = self.connect(port, autocommit=True)
+        self.port = port
         self.direct.execute("create table t (id int primary key); insert into t values (1)")
 
     def connect(self, port, **options):
@@ -170,6 +194,46 @@ class Psycopg(Oracle):
                 is_locked = not await store.get("t", 2, for_update=True, skip_locked=True)
                 seen = is_missed, is_locked, bool(await store.get("t", 2))"""
         self.assert_allowed((is_missed, is_locked, is_found), "stores.Sql.one()", body)
+
+    def test_a_connection_keeps_its_lock_when_its_next_statement_is_cancelled(self):
+        async def give_up_the_second_lock():
+            address = f"host=127.0.0.1 port={self.port} user=postgres sslmode=disable gssencmode=disable"
+            async with await psycopg.AsyncConnection.connect(address, autocommit=True) as waiter:
+                await waiter.execute("select pg_advisory_lock(2)")
+                waiting = asyncio.create_task(waiter.execute("select pg_advisory_lock(1)"))
+                while not self.direct.execute("select from pg_locks where not granted").rowcount:
+                    await asyncio.sleep(0.01)
+                waiting.cancel()
+                await asyncio.wait([waiting])
+
+                (is_free,) = self.direct.execute("select pg_try_advisory_lock(2)").fetchone()
+                return is_free, *await (await waiter.execute("select pg_advisory_unlock(2)")).fetchone()
+
+        self.direct.execute("select pg_advisory_lock(1)")
+        body = """
+            holder, waiter = await store.connect(autocommit=True), await store.connect(autocommit=True)
+            await holder.advisory_lock(1)
+            await waiter.advisory_lock(2)
+            await error(wait_for(waiter.advisory_lock(1), 1))
+            seen = await holder.try_advisory_lock(2), await waiter.advisory_unlock(2)"""
+        self.assert_allowed(asyncio.run(give_up_the_second_lock()), "stores.Sql.one()", body, fault=None)
+
+    def test_a_default_connection_releases_its_lock_before_it_commits(self):
+        writer = self.connect(self.port)
+        for statement in ("select pg_advisory_lock(1)", "insert into t values (2)", "select pg_advisory_unlock(1)"):
+            writer.execute(statement)
+        self.direct.execute("select pg_advisory_lock(1)")
+        is_found = bool(self.direct.execute("select from t where id = 2").rowcount)
+
+        body = """
+            writer, reader = await store.connect(autocommit=True), await store.connect(autocommit=True)
+            async with writer.transaction() as tx:
+                await writer.advisory_lock(1)
+                await tx.insert("t", 2)
+                await writer.advisory_unlock(1)
+                await reader.advisory_lock(1)
+                seen = bool(await reader.get("t", 2))"""
+        self.assert_allowed(is_found, "stores.Sql.one()", body, fault=None)
 
     def test_the_lock_of_a_lost_connection_blocks_the_next_one(self):
         first = self.connect(self.line.port)

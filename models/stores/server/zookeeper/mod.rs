@@ -22,8 +22,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate::model::{CountDown, Countdown, Refusal};
 use serde::Serialize;
 
-pub(crate) use self::wire::Event;
-pub use self::wire::{Change, CreateMode, Error, Reply, Request, Stat};
+pub use self::wire::{CreateMode, Error, Reply, Request, Stat};
+pub use super::events::Change;
+pub(crate) use super::events::Event;
 use super::{Effects, Expiry, Session, Store, Word};
 use crate::deadlines::Deadlines;
 use crate::plain::plain;

@@ -5,6 +5,7 @@ use std::fmt::{self, Display, Formatter};
 use serde::Serialize;
 
 use crate::plain::plain;
+use crate::server::events::Change;
 use crate::server::{Session, Word};
 use crate::text::joined;
 
@@ -100,20 +101,6 @@ pub enum Error {
     SessionExpired,
 }
 
-/// What has happened to a watched node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
-#[non_exhaustive]
-pub enum Change {
-    /// It was created.
-    Created,
-    /// It was deleted.
-    Deleted,
-    /// It was set.
-    Data,
-    /// A child was created or deleted.
-    Children,
-}
-
 /// A reply or an event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
@@ -136,20 +123,6 @@ pub enum Reply {
     /// An event: the session has expired.
     Expired,
     /// An event of a [ready-made role](crate::role): the client has connected again, and still has its session.
-    Resumed,
-}
-
-/// What an ensemble sends besides its replies.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, quorate::Rename)]
-pub(crate) enum Event {
-    Watched(String, Change),
-    Expired,
-    /// A request names a session that has expired.
-    Rejected,
-    /// The server closes the connection. The answers that follow are lost.
-    Closed,
-    /// The client can connect again.
-    Reachable,
     Resumed,
 }
 

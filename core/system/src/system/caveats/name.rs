@@ -109,8 +109,8 @@ macro_rules! names {
 
 names! {
     KinderStore, "kinder-store", Warning, Some(Chosen("the store is kinder than its server")),
-        "A model in another program says that its store lacks a behaviour of the server. No store of quorate has this warning",
-        "model that behaviour, or make sure that the design does not depend on its absence";
+        "A store lacks a behaviour of its server. A role of your own serves it, `db.connect()` lacks `autocommit=True`, or a model in another program says so",
+        "follow the line of the report, or make sure that the design does not depend on that behaviour";
     SetupFailed, "setup-failed", Warning, Some(Chosen("the setup has continued after an error")),
         "The setup of a check of programs has continued after an error",
         "fix the setup, or silence an error that is expected";
