@@ -158,7 +158,7 @@ class PausedRedis(StoreCase):
                     self.is_deleted |= client is not None
             changes = Changes()
             """
-        store = 'stores.Redis.one(data={"k": 5}, ttl={"k": 1000}, on_change=changes.add)'
+        store = 'stores.Redis.one(data={"k": 5}, ttl={"k": 1000}, on_change=changes.add, retries=10)'
         tail = "@always\ndef only_expires():\n    assert not changes.is_deleted"
         self.script(store, 'await sleep(2)\nawait store.get("k")', head, tail)
         self.quorate(f"check model.py {PAUSE}", 0)

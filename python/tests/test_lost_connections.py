@@ -182,7 +182,9 @@ class Retries(StoreCase):
         self.quorate("check model.py", 2, "`retries` is a whole number from 0")
 
     def test_a_repeated_call_fails_only_in_an_outage(self):
-        self.script("stores.Redis.one()", 'assert not await fails(store.get("n"), ConnectionError), "it fails"')
+        self.script(
+            "stores.Redis.one(retries=10)", 'assert not await fails(store.get("n"), ConnectionError), "it fails"'
+        )
         self.quorate("check model.py --loss 2", 0)
         self.quorate(crash("redis"), 1, "it fails")
         self.quorate(PARTITION, 1, "it fails", "gives up its call to redis")

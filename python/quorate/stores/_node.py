@@ -366,7 +366,7 @@ class Store(Node):
     @classmethod
     def _has_wider_races(cls) -> bool:
         """Whether it has races that a check adds only once a request could have noticed one."""
-        return cls._has_two_clients()
+        return False
 
     @classmethod
     def _lost(cls, message: str) -> Exception:

@@ -305,6 +305,10 @@ class Redis(Store):
         return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
 
     @classmethod
+    def _has_wider_races(cls) -> bool:
+        return cls._retries is None
+
+    @classmethod
     def _has_two_clients(cls) -> bool:
         return cls._retries is None and bool(settings.resets() or cls._client().timeouts_max != 0)
 
