@@ -62,7 +62,9 @@ class RedisPy(Oracle):
     def test_an_increment_is_repeated(self):
         client = self.connect()
         self.line.lose_answer(b"INCRBY")
-        self.assert_allowed(client.incr("n"), "stores.Redis.one()", '\n            seen = await store.incr("n")')
+        self.assert_allowed(
+            client.incr("n"), "stores.Redis.one(retries=10)", '\n            seen = await store.incr("n")'
+        )
 
     def test_an_increment_is_repeated_after_a_silence(self):
         client = self.connect()
@@ -90,7 +92,9 @@ class RedisPy(Oracle):
         self.line.lose_answer(b"NX")
         body = """
             seen = await store.set("lock", "mine", nx=True), await store.get("lock")"""
-        self.assert_allowed((client.set("lock", "mine", nx=True), client.get("lock")), "stores.Redis.one()", body)
+        self.assert_allowed(
+            (client.set("lock", "mine", nx=True), client.get("lock")), "stores.Redis.one(retries=10)", body
+        )
 
     def test_one_pop_removes_two_items(self):
         client = self.connect()
@@ -98,7 +102,7 @@ class RedisPy(Oracle):
         self.line.lose_answer(b"LPOP")
         body = """
             seen = await store.lpop("jobs"), await store.llen("jobs")"""
-        store = 'stores.Redis.one(data={"jobs": ["a", "b", "c"]})'
+        store = 'stores.Redis.one(data={"jobs": ["a", "b", "c"]}, retries=10)'
         self.assert_allowed((client.lpop("jobs"), client.llen("jobs")), store, body)
 
     def test_the_first_attempt_arrives_after_a_later_write(self):
@@ -111,7 +115,7 @@ class RedisPy(Oracle):
             await store.set("k", "first")
             await store.set("k", "second")
             seen = await store.get("k")"""
-        self.assert_allowed(client.get("k"), "stores.Redis.one()", body)
+        self.assert_allowed(client.get("k"), "stores.Redis.one(retries=10)", body)
 
     def test_without_retries_a_write_arrives_after_its_error(self):
         client = self.connect(retry=NO_RETRIES)
@@ -136,7 +140,7 @@ class RedisPy(Oracle):
         body = """
             watch = await store.watch("n")
             seen = type(await error(store.multi(watch, ("set", "n", "new")))).__name__, await store.get("n")"""
-        self.assert_allowed((type(raised.exception).__name__, client.get("n")), "stores.Redis.one()", body)
+        self.assert_allowed((type(raised.exception).__name__, client.get("n")), "stores.Redis.one(retries=10)", body)
 
     def test_a_subscriber_misses_a_message_without_an_error(self):
         client = self.connect()
@@ -155,7 +159,7 @@ class RedisPy(Oracle):
             reading = spawn(anext(messages))
             await store.publish("news", "second")
             seen = await reading"""
-        self.assert_allowed(seen, "stores.Redis.one()", body)
+        self.assert_allowed(seen, "stores.Redis.one(retries=10)", body)
 
 
 class Psycopg(Oracle):

@@ -259,7 +259,7 @@ class Psycopg(SqlCase):
         seen += column(self.b, "select pg_try_advisory_lock(1)")
 
         body = """
-            async with await db.connect() as conn:
+            async with await db.connect(autocommit=True) as conn:
                 await conn.advisory_lock(1)
                 with suppress(KeyError):
                     async with conn.transaction():

@@ -175,8 +175,9 @@ class RedisPy(StoreCase):
 
     def test_a_pop_fails_at_the_socket_timeout_that_the_model_assumes(self):
         self.start_server()
-        default = inspect.signature(stores.Redis._configure).parameters["socket_timeout"].default
-        self.assertEqual(self.client().get_connection_kwargs()["socket_timeout"], default)
+        seconds = self.client().get_connection_kwargs()["socket_timeout"]
+        self.script("stores.Redis.one()", 'await store.blpop("jobs")')
+        self.quorate("check model.py", 2, f"`socket_timeout` of {seconds:g} s")
         with self.assertRaises(redis.TimeoutError):
             self.client(socket_timeout=0.1, retry=None).blpop("jobs", 0)
 
