@@ -92,7 +92,7 @@ impl Kindnesses {
 
     fn caveats(&self, outline: &Outline, is_stated: bool) -> Vec<(Matters, Caveat)> {
         let noted = self.0.lock();
-        noted.iter().map(|(node, it)| (it.matters, it.caveat(&outline.members[*node].role, is_stated))).collect()
+        noted.iter().map(|(node, it)| (it.matters, it.caveat(outline.members[*node].role, is_stated))).collect()
     }
 }
 
