@@ -115,9 +115,9 @@ pub struct Effects<R, S = Session> {
 pub(crate) enum Note {
     /// A message of ZooKeeper that answers no call. With an id, it concerns only that session of the client.
     Event { client: Id, session_id: Option<Word>, event: Event },
-    /// The step could have noticed a race that the store [does not have yet](crate::service::Setting::has_all_races).
+    /// The step could have noticed a race that the store has only in the second search.
     WithholdsRaces,
-    /// A client has left more behind than [`late`](crate::service::Setting::late) allows.
+    /// A client has left more behind than the bound `late` allows.
     PassesLate,
     /// A run has reached a bound that the model has not set.
     DefaultBound(&'static str),
