@@ -60,6 +60,8 @@ class ReadyMade(Case):
                 if options:
                     self.quorate(check, 0)
 
+        self.assertNotIn("unconfirmed", self.quorate(f"check {model} -p store=write --loss 1", 3, "stores::Sql"))
+
     def test_a_mistake_in_the_role_of_a_store_says_what_to_write(self):
         for declaration, text in (
             ("role redis: stores::Reddis;", "did you mean `Redis`?"),

@@ -4,6 +4,7 @@ use quorate::model::{CountDown, Refusal};
 
 use super::database::Database;
 use super::order::Order;
+use super::query::Verb;
 use super::rules::{Observers, Rules};
 use super::session::Session;
 use super::statement::{Reply, Statement};
@@ -76,7 +77,11 @@ impl Database {
 
     /// Runs a statement until it ends, waits, or has one of the [choices](Self::choices).
     pub(crate) fn begin_statement(&mut self, session: Session, statement: Statement, observers: Observers) -> Replies {
-        if matches!(statement, Statement::Begin(_) | Statement::Advisory(..)) {
+        // With observers, a single write commits in a later step, which the end of its session prevents.
+        let is_write = matches!(&statement, Statement::Rows(access) if access.verb != Verb::Select);
+        if matches!(statement, Statement::Begin(_) | Statement::Advisory(..))
+            || is_write && observers != Observers::None
+        {
             crate::kindness::ONE_SESSION.note();
         }
 

@@ -2,12 +2,12 @@
 
 use quorate_stores::objects::{Ask, Bucket};
 use quorate_stores::server::{Step, Store, etcd, queue, zookeeper};
-use quorate_stores::sql::{Database, Isolation, Statement};
+use quorate_stores::sql::{Database, Isolation, Row, Statement, insert};
 
 quorate::protocol! {
     protocol ByHand;
     params { store = Kind::Zookeeper, is_stated = false }
-    enum Kind { Zookeeper, Etcd, Queue, Sql, Bucket }
+    enum Kind { Zookeeper, Etcd, Queue, Sql, Write, Bucket }
     enum Msg { Request, Closed }
     enum Choice { Race(Step) }
 
@@ -44,6 +44,10 @@ impl Role for Server {
             Kind::Etcd => drop(self.etcd.serve(session, &etcd::Request::Grant(Some(1000)))),
             Kind::Queue => drop(self.queue.serve(session, &queue::Request::Receive(1000)).offer(cx, "queue", Choice::Race)),
             Kind::Sql => drop(self.sql.execute(session, Statement::Begin(Isolation::ReadCommitted))),
+            Kind::Write => {
+                let write = insert("t", &Row::new(self.served)).into();
+                drop(self.sql.serve(session, &write).offer(cx, "sql", Choice::Race));
+            }
             Kind::Bucket => drop(self.bucket.apply(&Ask::List(String::new()))),
         }
     }

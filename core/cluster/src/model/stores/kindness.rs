@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use quorate_system::system::caveats::{Caveat, Certainty, Kind};
+use quorate_system::system::caveats::{Caveat, Kind};
 
 /// A misbehaviour of a server that its plain model does not have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,6 +53,6 @@ impl Kindness {
         }
 
         let text = format!("in the role `{role}`, {premise}. Replace it with `role {role}: stores::{ready_made};`");
-        Caveat::new(Kind::KinderStore, text).with_certainty(Certainty::Raised)
+        Caveat::new(Kind::KinderStore, text)
     }
 }
